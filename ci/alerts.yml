@@ -19,6 +19,18 @@ tests:
           - exp_labels: {job: one, severity: critical}
             exp_annotations: {summary: "no quorum in group 1: writes wait"}
 
+  - name: a dispute that no further copy decides
+    interval: 10s
+    input_series:
+      - {series: 'leasehold_group_disputed{job="one",instance="a",group="0"}', values: 1x6}
+      - {series: 'leasehold_group_disputed{job="one",instance="b",group="0"}', values: 1 0x5}
+    alert_rule_test:
+      - alertname: LeaseholdDisputed
+        eval_time: 50s
+        exp_alerts:
+          - exp_labels: {job: one, instance: a, group: "0", severity: critical}
+            exp_annotations: {summary: "the state of group 0 at a is disputed: see `leasehold status`"}
+
   - name: impaired, whatever the words, and through an election
     interval: 1m
     input_series:

@@ -36,6 +36,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the disk of {{ $labels.instance }} is full: the server has stopped voting"
+      - alert: LeaseholdDisputed
+        expr: leasehold_group_disputed == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "the state of group {{ $labels.group }} at {{ $labels.instance }} is disputed: see `leasehold status`"
       - alert: LeaseholdRecoveryWaits
         expr: leasehold_recovering == 1
         for: 5m

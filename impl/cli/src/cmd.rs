@@ -23,6 +23,7 @@ mod plan;
 pub(crate) mod quota;
 pub(crate) mod recover;
 pub(crate) mod refound;
+pub(crate) mod resolve;
 pub(crate) mod shell;
 pub(crate) mod signals;
 pub(crate) mod status;

@@ -67,6 +67,8 @@ enum Command {
     Keygen(cmd::keygen::Arguments),
     /// Recover a server that lost its disk from the other servers
     Recover(cmd::recover::Arguments),
+    /// End a dispute between servers whose results differ
+    Resolve(cmd::resolve::Arguments),
     /// Export the surviving data of a cluster that has permanently lost its majority
     Refound(cmd::refound::Arguments),
     /// Inspect a data directory for damage, and suggest what to do
@@ -105,6 +107,7 @@ pub fn run(name: &'static str) -> ExitCode {
         Command::Bench(arguments) => cmd::bench::run(&arguments),
         Command::Keygen(arguments) => cmd::keygen::run(&arguments),
         Command::Recover(arguments) => cmd::recover::run(&arguments),
+        Command::Resolve(arguments) => cmd::resolve::run(&arguments),
         Command::Refound(arguments) => cmd::refound::run(&arguments),
         Command::Doctor(arguments) => cmd::doctor::run(&arguments),
         Command::Verify(arguments) => cmd::verify::run(&arguments),

@@ -6,12 +6,16 @@ use std::time::Duration;
 use leasehold_transport::Network;
 use leasehold_transport::internal::{Key, PacedSocket};
 use spec::internal::apply::{Directory, Trust};
+use spec::internal::handover::Doubt;
+use spec::internal::slow_reads::SlowReads;
 use spec::{LocalTime, ServerId, Span};
 
 use crate::clock::Clock;
 pub use crate::failure::Failure;
+pub use crate::host::backlog::SLOW_READ_EVERY;
 pub use crate::host::consistency::diverged;
 pub use crate::host::executor::{Taken, frozen_state};
+pub use crate::host::index_query::{INDEX_QUERY, groups_in_index};
 use crate::host::{Done, chain};
 use crate::payload::Payload;
 pub use crate::peer_message::{AddedMessage, PeerMessage, SyncTimes};
@@ -30,10 +34,11 @@ pub use crate::storage::wal::backup::Backup;
 pub use crate::storage::wal::preview::{first_state_bytes, read_log};
 pub use crate::storage::wal::seed::Seed;
 pub use crate::storage::wal::settings::write as write_note;
+pub use crate::storage::wal::trust::{change_trusts, create_with_trust, noted_trusts};
 use crate::telemetry::LatestReport;
 pub use crate::telemetry::paths::{Path, Paths};
 use crate::trace::{Verdict, Verifier};
-pub use crate::trust::{LACKS_STATE, check_applier, dispute_alarm, start_applier};
+pub use crate::trust::{LACKS_STATE, Trusts, check_applier, dispute_alarm, start_applier};
 use crate::wire::Ask;
 
 /// What a group of a merged cluster answers to bytes that it does not know. Servers compare it, so it must not change.
@@ -81,6 +86,12 @@ pub fn with_broken(
     paths: impl Iterator<Item = (ServerId, ServerId)>,
 ) -> status::Verdict {
     verdict.with_broken(paths)
+}
+
+/// Adds to the verdict on a group the servers whose copy is in doubt.
+#[must_use]
+pub fn with_doubted(verdict: status::Verdict, doubted: spec::ServerSet) -> status::Verdict {
+    verdict.with_doubted(doubted)
 }
 
 /// Publishes a server's paths, for [`paths`] and [`extra_wait`].
@@ -161,6 +172,15 @@ pub fn store_merged_trust(
     trust: Trust,
 ) -> Result<(), Stopped> {
     Ok(server.store_merged_trust(trust)?)
+}
+
+/// Tells the peers of a doubt about that state machine, and of a slow read that it executes. Returns the reads that they execute.
+pub fn share_merged_news(
+    server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    doubt: Option<Doubt>,
+    slow_read: Option<u64>,
+) -> SlowReads {
+    server.share_merged_news(doubt, slow_read)
 }
 
 /// Has `gate` judge every request from the network.

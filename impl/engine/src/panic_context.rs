@@ -6,12 +6,17 @@ use std::io::{self, Write};
 use std::thread;
 
 /// A guard that prints the item being processed to standard error if this thread panics. It costs nothing otherwise.
-pub(crate) struct PanicContext<F: Fn() -> W, W: fmt::Debug>(F);
+pub(crate) struct PanicContext<F: Fn() -> W, W: fmt::Debug>(&'static str, F);
 
 impl<F: Fn() -> W, W: fmt::Debug> PanicContext<F, W> {
     /// `what` is called in a panic only.
     pub(crate) fn new(what: F) -> Self {
-        Self(what)
+        Self("invariant violated while handling", what)
+    }
+
+    /// The same for a call of the program's own code.
+    pub(crate) fn of_machine(what: F) -> Self {
+        Self("the state machine panicked on this slot and update", what)
     }
 }
 
@@ -19,7 +24,7 @@ impl<F: Fn() -> W, W: fmt::Debug> Drop for PanicContext<F, W> {
     fn drop(&mut self) {
         if thread::panicking() {
             // `eprintln!` could panic again, and abort the process.
-            let _ = writeln!(io::stderr(), "invariant violated while handling: {:?}", self.0());
+            let _ = writeln!(io::stderr(), "{}: {:?}", self.0, self.1());
         }
     }
 }

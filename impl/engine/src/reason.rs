@@ -52,10 +52,17 @@ pub enum Reason {
     MachineAhead(Slot),
     /// A state machine's [origin](crate::state_machine::StateMachine::origin) is not the one that this server gave it.
     #[error(
-        "the state machine's data names another origin than this data directory gave it, so it is of another cluster, server or \
+        "the state machine's data names an origin that this data directory did not give it, so it is of another cluster, server or \
          group. Start with the right data, or with an empty machine"
     )]
     OtherOrigin,
+    /// A state machine has data but names no origin, though this server's state machine has stored one before.
+    #[error(
+        "the state machine's data names no origin, though this data directory gave it one. Start with the right data and a program \
+         that implements `origin`, or with an empty machine. If the data is right and the program was rolled back, run \
+         `leasehold resolve` with `--trust` and this server's id"
+    )]
+    NoOrigin,
     /// Something that the protocol rules out has happened. The text says what.
     #[error(
         "{0}. That cannot happen unless a disk or memory is damaged, a server was initialised twice, or Leasehold has a bug. This \

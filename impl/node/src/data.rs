@@ -11,8 +11,9 @@
 use std::path::PathBuf;
 
 use leasehold_engine::generation::Generation;
+use leasehold_engine::internal::{change_trusts, create_with_trust, noted_trusts};
 use leasehold_engine::storage::wal::{self, Log, LogError, examine};
-use spec::{ConfigError, Incarnation};
+use spec::{ConfigError, Incarnation, ServerId};
 use thiserror::Error;
 
 use crate::config::NodeConfig;
@@ -92,7 +93,8 @@ pub struct Recovered {
 }
 
 /// Initialises a replacement for a lost disk. Once started, the server recovers the lost promises and votes from every other
-/// server, and does not participate until all have responded. The remains of the old directory are kept.
+/// server, and does not participate until all have responded. The remains of the old directory are kept, and its doubts about
+/// the state machine still hold.
 ///
 /// # Errors
 /// If there is nothing to recover from or to recover, the directory is another server's or in use, or the disk fails.
@@ -109,8 +111,48 @@ pub fn recover(config: &NodeConfig, recover: Recover) -> Result<Recovered, Begin
     let kind = Kind::noted(&config.data);
     let set_aside = wal::set_aside(&config.data)?;
     kind.map(|kind| kind.note(&config.data)).transpose()?;
-    Log::create(&config.data, identity(config), incarnation)?;
+    create_with_trust(
+        &config.data,
+        identity(config),
+        incarnation,
+        set_aside.as_ref().unwrap_or(&config.data),
+    )?;
     Ok(Recovered { incarnation, set_aside })
+}
+
+/// What [`resolve`] has done to a server's copy of the state.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Resolved {
+    /// The next start believes the copy.
+    Kept,
+    /// The next start replaces the copy.
+    Discarded,
+    /// The directory records nothing that the call would end.
+    Unchanged,
+}
+
+/// Ends a dispute that no further copy can decide, in favour of the server `trusted`. Stop the servers that are in the dispute, call
+/// this for each with the same `trusted`, and start them again. **The state of the others is then overwritten.**
+///
+/// A trusted server that is in no dispute believes a state that it had discarded, and a database that no longer names its origin.
+///
+/// # Errors
+/// If the directory is missing, another server's or in use, or the disk fails.
+pub fn resolve(config: &NodeConfig, trusted: ServerId) -> Result<Resolved, BeginError> {
+    former_incarnation(config, true)?;
+    let (is_kept, has_dispute) =
+        (trusted.0 == config.server, !noted_trusts(&config.data).disputers().is_empty());
+    let has_changed = change_trusts(&config.data, config.groups, |trust, snapshot| match trust.dispute() {
+        Some(_) if !is_kept => trust.discarded(),
+        None if !is_kept || has_dispute => trust,
+        _ => trust.kept(snapshot),
+    })?;
+    Ok(match (has_changed, is_kept) {
+        (false, _) => Resolved::Unchanged,
+        (true, true) => Resolved::Kept,
+        (true, false) => Resolved::Discarded,
+    })
 }
 
 /// The incarnation found in the old directory.

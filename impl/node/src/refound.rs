@@ -10,7 +10,7 @@ mod store;
 use std::fs;
 use std::path::PathBuf;
 
-use leasehold_engine::internal::is_marker;
+use leasehold_engine::internal::{is_marker, noted_trusts};
 use leasehold_engine::members::Foundation;
 use leasehold_engine::payload::Payload;
 use leasehold_engine::settings::Settings;
@@ -59,7 +59,8 @@ pub enum RefoundError {
     Empty,
     /// No intact snapshot matches the logs.
     #[error(
-        "group {0}: no server has an intact snapshot and the log that follows it. `leasehold doctor` says what is damaged"
+        "group {0}: no server has an intact snapshot and the log that follows it. `leasehold doctor` says what is damaged. \
+         A snapshot that was disputed or outvoted counts only after `leasehold resolve`"
     )]
     NoStart(u16),
     /// The state machine rejects a snapshot, or the data belongs to another kind of state machine.
@@ -171,7 +172,8 @@ impl Survivors {
     pub fn read(directories: &[PathBuf]) -> Result<Self, RefoundError> {
         let (mut disks, mut settings) = (Vec::<(Identity, Examination)>::new(), None);
         for directory in directories {
-            let found = examine(directory)?;
+            let (mut found, trusts) = (examine(directory)?, noted_trusts(directory));
+            found.snapshots.retain(|it| trusts.get(Some(it.group)).vouches_for(it.slot));
             if found.holder.is_some() {
                 return Err(RefoundError::Open(directory.clone()));
             }

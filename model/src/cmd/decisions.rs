@@ -15,7 +15,7 @@ use super::print;
 /// The command line of `model decisions`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Show this variant's shortest counterexample
+    /// Show this variant's counterexample
     #[arg(long, value_name = "NAME", value_parser = PossibleValuesParser::new(variants().map(|(_, it)| it.name)))]
     variant: Option<String>,
     /// Print one JSON object
@@ -49,10 +49,12 @@ impl Verdicts {
 
     /// The verdict of a check that has passed.
     pub(super) fn summary(&self) -> String {
-        let (models, states) = (self.0.len(), grouped(self.0.iter().map(|(_, it)| it.states).sum()));
+        let models = self.0.iter().filter(|(_, it)| it.sampled == 0).count();
+        let sum = |of: fn(&Explored) -> usize| grouped(self.0.iter().map(|(_, it)| of(it)).sum());
+        let (states, sampled) = (sum(|it| it.states), sum(|it| it.sampled));
         format!(
-            "Decisions:  no stale, foreign or outvoted state is served, and slow disks or\n            \
-             links stop no majority: stateright's checker exhausted\n            {models} small models, with {states} states.\n"
+            "Decisions:  the small handlers kept their claims in {sampled} sampled runs beside\n            \
+             real replicas, and in all {states} states of {models} small models.\n"
         )
     }
 
@@ -75,13 +77,13 @@ impl Verdicts {
     }
 
     pub(super) fn json(&self) -> Value {
-        let of = |(Decision { name, claim, .. }, Explored { states, run, unreached }): &(
+        let of = |(Decision { name, claim, .. }, Explored { states, sampled, run, unreached }): &(
             Decision,
             Explored,
         )| {
             let run =
                 run.as_ref().map(|it| json!({"setting": it.setting, "steps": it.steps, "why": it.fault}));
-            json!({"name": name, "claim": claim, "states": states, "counterexample": run, "unreached": unreached})
+            json!({"name": name, "claim": claim, "states": states, "sampled_runs": sampled, "counterexample": run, "unreached": unreached})
         };
         self.0.iter().map(of).collect()
     }
@@ -117,13 +119,14 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         return Ok(exit);
     }
     let mut text = String::from("With the handlers as they are:\n");
-    for (Decision { name, claim, .. }, Explored { states, run, .. }) in &verdicts.0 {
+    for (Decision { name, claim, .. }, Explored { states, sampled, run, .. }) in &verdicts.0 {
         let verdict = if run.is_some() { "VIOLATED" } else { "holds" };
-        let _ = writeln!(text, "  {name:9} {:>7} states   {verdict}: {claim}", grouped(*states));
+        let (count, unit) = if *sampled > 0 { (sampled, "samples") } else { (states, "states") };
+        let _ = writeln!(text, "  {name:9} {:>7} {unit:8} {verdict}: {claim}", grouped(*count));
     }
     let _ = writeln!(
         text,
-        "\n{}With one mistake, and the steps of the shortest counterexample:",
+        "\n{}With one mistake, and the steps of its counterexample (the shortest, unless it is sampled):",
         verdicts.failures()
     );
     for (Mistake { name, instead }, steps) in tried {

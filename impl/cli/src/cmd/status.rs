@@ -1,5 +1,6 @@
 //! `leasehold status`: the health of the cluster and the status of each server and each group.
 
+mod doubts;
 mod group;
 mod paths;
 
@@ -114,7 +115,7 @@ impl Look {
         let mut destination = destination.clone();
         let in_file = is_in_order.then_some(destination.servers.len());
         let (heard, statuses, blocked, groups, paths, send_error) = loop {
-            let Heard { answers: heard, mut paths, send_error, .. } =
+            let Heard { answers: heard, mut paths, doubts, send_error, .. } =
                 poll_paths(&destination, GROUP, timeout).map_err(Failure::runtime)?;
             let statuses: Vec<_> = heard.iter().filter_map(|(_, status)| status.clone()).collect();
             // Further polls need not wait again for those that are down. Host names must keep their places, beside their keys.
@@ -133,7 +134,7 @@ impl Look {
             };
             paths.incoming.retain(|path| among.contains(path.from) && among.contains(path.to));
             let paths = paths::confirmed(paths, among, &up, timeout)?;
-            let groups = Poll {
+            let mut groups = Poll {
                 paths: &paths,
                 destination: &up,
                 asked: heard.len(),
@@ -147,7 +148,9 @@ impl Look {
                 members.add_to(&mut destination.servers, &mut destination.credentials);
             }
             if destination.servers.len() == heard.len() {
-                break (heard, statuses, group::blocked(&groups, &up, timeout)?, groups, paths, send_error);
+                let mut blocked = group::blocked(&groups, &up, timeout)?;
+                blocked.extend(doubts::note(&doubts, &mut groups));
+                break (heard, statuses, blocked, groups, paths, send_error);
             }
         };
         let verdict = Verdict::of_groups(groups.iter().map(|group| (group.id, group.verdict)));

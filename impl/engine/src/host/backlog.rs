@@ -14,6 +14,8 @@ use crate::state_machine::StateMachine;
 
 /// The limit of each queue of requests: those that wait for the machine, and those of the embedding program.
 pub(crate) const WAITING_BYTES_MAX: usize = 64 << 20;
+/// How often the peers are told of a query that goes on: several times before its client turns to one of them.
+pub const SLOW_READ_EVERY: Span = millis(40);
 /// A wait of half the fault budget is worth an alarm.
 const ALARM_AFTER: Span = millis(1_000);
 const ALARM_EVERY: Span = millis(60_000);
@@ -75,6 +77,27 @@ impl Backlog {
         self.read_bytes -= self.readers.remove(&reply_to).unwrap_or(0);
     }
 
+    /// Takes out the reads that have not begun and meet a condition.
+    pub(super) fn withdraw_reads<S>(
+        &mut self,
+        executor: Option<&mut Executor<S>>,
+        condition: impl Fn(ReplyTo) -> bool,
+    ) -> Vec<ReplyTo> {
+        let mut withdrawn = Vec::new();
+        let mut stays = |reader| condition(reader).then(|| withdrawn.push(reader)).is_none();
+        self.reads.retain(|&(_, reader, _)| stays(reader));
+        if let Some(executor) = executor {
+            executor.queries.retain(|&(reader, ..)| stays(reader));
+            self.since.take_if(|_| self.task_bytes == 0 && executor.queries.is_empty());
+        }
+        withdrawn
+    }
+
+    /// The number of the read that the machine executes now.
+    pub(super) fn running_read(&self) -> Option<u64> {
+        self.latest_call.read()
+    }
+
     pub(super) fn has_tasks(&self) -> bool {
         self.task_bytes > 0
     }
@@ -114,12 +137,12 @@ impl Backlog {
     /// Takes off what the executor has done.
     pub(super) fn settle<S>(&mut self, executor: &mut Executor<S>) {
         self.task_bytes -= std::mem::take(&mut executor.done_bytes);
-        self.since = match (self.has_tasks(), executor.queries.is_empty()) {
-            (false, true) => None,
-            (true, true) if executor.tasks.is_empty() => Some(executor.now),
-            (true, true) => self.since.max(Some(executor.queued_at)),
-            (_, false) => self.since,
+        let of_tasks = match self.has_tasks() {
+            false => None,
+            true if executor.tasks.is_empty() => Some(executor.now),
+            true => self.since.max(Some(executor.queued_at)),
         };
+        self.since = of_tasks.into_iter().chain(executor.queries.front().map(|&(.., since)| since)).min();
     }
 
     /// About how long the oldest call has waited.

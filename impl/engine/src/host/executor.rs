@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU8, Ordering};
+use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 
 use spec::internal::apply::{Answer, Applier, Step, Take};
 use spec::{History, LocalTime, RequestId, ServerId, SessionId, Slot, Snapshot};
@@ -64,7 +64,8 @@ pub(super) enum Output {
     /// A state that is to be freed.
     Obsolete(State),
     Rejected(NotASnapshot),
-    Frozen(Box<Taken>),
+    /// For a backup, or else for the server.
+    Frozen(Box<Result<Taken, NodeError>>, Option<Done<Taken>>),
     TimePassed(Option<Vec<u8>>),
 }
 
@@ -77,27 +78,36 @@ pub(super) enum Method {
     PassTime,
 }
 
-/// The method that the machine was last called by. Clones share it.
+/// The method that the machine was last called by, and the number of the read that it executes, or 0. Clones share it.
 #[derive(Clone, Default)]
-pub(super) struct LatestCall(Arc<AtomicU8>);
+pub(super) struct LatestCall(Arc<(AtomicU8, AtomicU64)>);
 
 impl LatestCall {
     #[inline]
     fn set(&self, method: Method) {
-        self.0.store(method as u8, Ordering::Relaxed);
+        self.0.0.store(method as u8, Ordering::Relaxed);
+    }
+
+    #[inline]
+    fn set_read(&self, number: u64) {
+        self.0.1.store(number, Ordering::Relaxed);
+    }
+
+    pub(super) fn read(&self) -> Option<u64> {
+        Some(self.0.1.load(Ordering::Relaxed)).filter(|&number| number != 0)
     }
 
     pub(super) fn get(&self) -> Method {
         use Method::{Apply, PassTime, Query, Restore, Snapshot};
-        [Apply, Query, Snapshot, Restore, PassTime][usize::from(self.0.load(Ordering::Relaxed))]
+        [Apply, Query, Snapshot, Restore, PassTime][usize::from(self.0.0.load(Ordering::Relaxed))]
     }
 }
 
 pub(crate) struct Executor<S> {
     pub(super) machine: S,
     pub(super) tasks: VecDeque<Task>,
-    /// Those that the present state may answer.
-    pub(super) queries: VecDeque<(ReplyTo, Payload)>,
+    /// Those that the present state may answer, each with the time since which it may.
+    pub(super) queries: VecDeque<(ReplyTo, Payload, LocalTime)>,
     pub(super) outputs: Vec<Output>,
     /// The size of the tasks that were done since the server last looked.
     pub(super) done_bytes: usize,
@@ -107,7 +117,7 @@ pub(crate) struct Executor<S> {
     /// By when the tasks that are done were queued.
     pub(super) queued_at: LocalTime,
     /// The answers for which the applier has said to wait.
-    held: BTreeMap<RequestId, Option<Slot>>,
+    pub(super) held: BTreeMap<RequestId, Option<Slot>>,
     /// There are no notes up to this slot.
     unnoted: Slot,
     notes: Notes,
@@ -157,13 +167,16 @@ impl<S: StateMachine> Executor<S> {
     /// Answers queries, and then does tasks. Either goes on until `should_pause`, so neither starves the other.
     pub(crate) fn run(&mut self, should_pause: &dyn Fn() -> bool) {
         self.machine.note_time(self.now);
-        while let Some((reply_to, query)) = self.queries.pop_front() {
+        self.release_held();
+        while let Some((reply_to, query, _)) = self.queries.pop_front() {
+            self.latest_call.set_read(reply_to.number());
             self.latest_call.set(Method::Query);
             self.outputs.push(Output::Value(
                 reply_to,
                 caught(|| self.machine.query(&query.0).into()),
                 self.applier.position(),
             ));
+            self.latest_call.set_read(0);
             if should_pause() {
                 break;
             }
@@ -210,11 +223,10 @@ impl<S: StateMachine> Executor<S> {
             Task::Answer(request, slot) => self.answer(request, slot),
             Task::Evict(session) => self.results.remove(session),
             Task::Restore(snapshot) => self.restore(snapshot.0, snapshot.1)?,
-            Task::Freeze(protocol, Some(done)) => _ = done.send(self.freeze(*protocol)),
-            Task::Freeze(protocol, None) => {
-                self.outputs.push(Output::Frozen(Box::new(self.freeze(*protocol).unwrap_or(None))));
+            Task::Freeze(protocol, done) => {
+                self.outputs.push(Output::Frozen(Box::new(self.freeze(*protocol)), done));
             }
-            Task::PassTime(_) if !self.applier.is_current() => self.outputs.push(Output::TimePassed(None)),
+            Task::PassTime(_) if !self.applier.is_trusted() => self.outputs.push(Output::TimePassed(None)),
             Task::PassTime(server) => {
                 self.latest_call.set(Method::PassTime);
                 self.outputs.push(Output::TimePassed(self.machine.pass_time(server, self.now)));
@@ -223,12 +235,20 @@ impl<S: StateMachine> Executor<S> {
                 self.applier.reach(slot);
                 self.store_origin();
                 self.queued_at = at;
-                std::mem::take(&mut self.held)
-                    .into_iter()
-                    .for_each(|(request, slot)| self.answer(request, slot));
+                self.release_held();
             }
         }
         Ok(())
+    }
+
+    pub(super) fn may_release_held(&self) -> bool {
+        !self.held.is_empty() && self.applier.is_trusted()
+    }
+
+    fn release_held(&mut self) {
+        if self.may_release_held() {
+            std::mem::take(&mut self.held).into_iter().for_each(|(request, slot)| self.answer(request, slot));
+        }
     }
 
     fn answer(&mut self, request: RequestId, slot: Option<Slot>) {
@@ -244,7 +264,7 @@ impl<S: StateMachine> Executor<S> {
     }
 
     fn apply(&mut self, slot: Slot, session: SessionId, update: &Payload) {
-        let _context = PanicContext::new(|| (slot, update));
+        let _context = PanicContext::of_machine(|| (slot, update));
         if let Some(version) = marked_version(&update.0) {
             if self.applier.reach(slot) {
                 self.chain.begin_anew(slot, version);
@@ -292,6 +312,7 @@ impl<S: StateMachine> Executor<S> {
         self.unnoted = self.applier.on_disk().max(head.slot());
         self.outputs.push(Output::Restored(Provenance::of(&head).inherited));
         self.chain.restore(&mut head);
+        self.applier.trust().dispute().into_iter().for_each(|it| self.chain.exclude(it.range));
         self.feed.advance(head.slot(), head.slot()); // Discards the feed's earlier slots.
         self.results = Results::restored(head.results);
         Ok(())
@@ -326,7 +347,7 @@ impl<S: StateMachine> Executor<S> {
                 return self.outputs.push(Output::Value(reply_to, value, last));
             }
         }
-        self.queries.push_back((reply_to, query));
+        self.queries.push_back((reply_to, query, self.now));
     }
 }
 

@@ -2,11 +2,13 @@
 
 use litemap::LiteMap;
 use spec::internal::Run;
+use spec::internal::apply::MadeBy;
 use spec::{Command, Durable, Incarnation, LocalTime, Message, Record, Role, ServerId, Slot, Snapshot};
 
 use super::catch_up::CatchUp;
 use super::delays::InTransit;
 use super::journal::Journal;
+use super::machine_news::DoubtedPeers;
 use super::snapshots::fetch::Fetch;
 use super::snapshots::receive::Receiving;
 use super::snapshots::schedule::{Origin, Progress, SnapshotPolicy, log_bytes};
@@ -48,6 +50,7 @@ pub(super) struct Group<S> {
     /// The servers that get chosen values from here.
     pub(super) lagging: LiteMap<ServerId, CatchUp>,
     pub(super) host: Host<S>,
+    pub(super) doubted_peers: DoubtedPeers,
     pub(super) snapshots: Progress,
     /// The snapshot that others are fetching from here.
     pub(super) sending: Sending,
@@ -58,8 +61,8 @@ pub(super) struct Group<S> {
     pub(super) announced: Option<Edition>,
     /// Whether the disk needs the room of this group's log so far.
     pub(super) must_compact: bool,
-    /// Whether its log had no value at the start.
-    pub(super) began_new: bool,
+    /// How the data directory came to be, if this group's log had no value at the start.
+    pub(super) began_new: Option<MadeBy>,
     /// A fetched snapshot that is not stored until the machine has accepted it.
     pub(super) on_trial: Option<Verified>,
     /// The state of a fetched snapshot, while its file is being written.
@@ -84,13 +87,14 @@ impl<S: StateMachine> Group<S> {
             in_transit: InTransit::default(),
             lagging: LiteMap::new(),
             host,
+            doubted_peers: DoubtedPeers::default(),
             snapshots,
             sending,
             fetching,
             receiving: Receiving::default(),
             announced: None,
             must_compact: false,
-            began_new: false,
+            began_new: None,
             on_trial: None,
             fetched: None,
             installing: None,
@@ -137,10 +141,12 @@ impl<S: StateMachine> Group<S> {
         true
     }
 
-    /// Whether a message would add to a backlog that is full.
+    /// Whether a message would add to a backlog that is full, or offers a snapshot that may not come in.
     pub(super) fn has_no_room_for(&self, message: &Message<Payload>) -> bool {
         match message {
-            Message::SnapshotOffer { .. } => self.host.is_full() || self.host.is_restoring(),
+            Message::SnapshotOffer { slot, .. } => {
+                self.host.is_full() || self.host.is_restoring() || !self.host.seen().applier.admits(*slot)
+            }
             Message::Propose { .. } | Message::Commit { .. } | Message::Forward(_) => self.host.is_full(),
             _ => false,
         }

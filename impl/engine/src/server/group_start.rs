@@ -1,9 +1,9 @@
 //! Starts a group from its snapshot and records: after a crash, after a stop, or for the first time.
 
 use leasehold_transport::Network;
-use spec::internal::apply::{Directory, Take};
+use spec::internal::apply::{Directory, MadeBy, Take};
 use spec::internal::checkpoint::begin_recovery;
-use spec::{Config, Effects, Input, LocalTime, Membership, Record, View};
+use spec::{Config, Effects, Input, LocalTime, Membership, Record, ServerSet, Slot, View};
 
 use super::error::GroupError;
 use super::execute::Io;
@@ -24,7 +24,7 @@ use crate::state_machine::StateMachine;
 use crate::storage::Storage;
 use crate::storage::checkpoint::{self, Start};
 use crate::storage::snapshot::Verified;
-use crate::trust::{LACKS_STATE, start_applier};
+use crate::trust::{LACKS_STATE, dispute_alarm, owner, start_applier};
 
 /// What a group starts from.
 pub(super) struct GroupStart<'a, S> {
@@ -74,7 +74,16 @@ impl<S: StateMachine> GroupStart<'_, S> {
         let base = durable.history.base();
         let is_new = durable.promised == View::NONE && durable.history.last() <= base;
         let (trust, random) = (io.trusts.get(Some(id)), io.rng().next_u64());
-        let applier = start_applier(Directory { trust, is_new, snapshot: base, random }, &machine);
+        let made_by = match setup.generation.incarnation() {
+            0 if base == Slot::NONE || foundation.is_some() => MadeBy::Init,
+            0 => MadeBy::Restore,
+            _ => MadeBy::Recover,
+        };
+        let (committed, owner) = (durable.history.committed(), owner(setup.cluster, setup.server, Some(id)));
+        let directory = Directory { trust, is_new, snapshot: base, committed, made_by, owner, random };
+        let applier = start_applier(directory, &machine);
+        let alarm = trust.dispute().and_then(|it| dispute_alarm(ServerSet::EMPTY, it.with));
+        alarms.extend(alarm.map(|it| format!("group {id}: {it}")));
         // Before the machine applies anything. If the disk fails, the first step tries again and says so.
         let _ = io.store_trust(Some(id), applier.trust());
         let load = |snapshot: Verified| {
@@ -82,7 +91,7 @@ impl<S: StateMachine> GroupStart<'_, S> {
             let state = is_needed.then(|| snapshot.load(machine.loader()));
             state.transpose().map(|state| (snapshot.head, state))
         };
-        let incoming = snapshot.filter(|_| applier.trusts_own_snapshot(base)).map(load).transpose()?;
+        let incoming = snapshot.filter(|_| applier.resumes_from(base)).map(load).transpose()?;
         let needs_peer = applier.wanted_snapshot().is_some() && incoming.is_none();
         alarms.extend(needs_peer.then(|| format!("group {id}: {LACKS_STATE}")));
         if let Some(record) = begin_recovery(&durable, setup.generation.incarnation()) {
@@ -110,7 +119,7 @@ impl<S: StateMachine> GroupStart<'_, S> {
         let host =
             Host::new(id, addresses, (machine, applier), (proposals, local_reads, follower_reads), incoming);
         let mut group = Group::new(id, replica, host, progress_of_snapshots, now);
-        group.began_new = is_new;
+        group.began_new = is_new.then_some(made_by);
         if group.snapshots.is_unwritten()
             && group.replica.repairing().is_none()
             && group.replica.recovering().is_none()

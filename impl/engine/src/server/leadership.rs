@@ -1,4 +1,5 @@
-//! Transfer of leadership: on request, before a stop, from a state machine that hangs, and to spread the groups' leaders over the servers.
+//! Transfer of leadership: on request, before a stop, from a state machine that hangs or is in doubt, and to spread the groups'
+//! leaders over the servers.
 
 use leasehold_transport::Network;
 use litemap::LiteMap;
@@ -16,7 +17,7 @@ use crate::wire::Answer;
 const HOME_AFTER: Span = millis(5_000);
 
 /// How long calls may wait for a leader's state machine: half the fault budget.
-const HUNG_AFTER: Span = millis(1_000);
+pub(super) const HUNG_AFTER: Span = millis(1_000);
 
 /// Spreads leadership over the servers. Each group has a home server, determined by its id. Any other leader hands over once the
 /// home server has been back for a while and has almost caught up.
@@ -59,7 +60,8 @@ pub(super) fn leave_hung_machines(
         let Some(roster) = core.roster(id).filter(|it| it.group.leads()) else { continue };
         let (host, replica) = (&roster.group.host, &roster.group.replica);
         let slots = (host.applied(replica), replica.history().last());
-        match handover::decide((host.delay(roster.now), HUNG_AFTER), slots, roster.keeping_up()) {
+        match handover::decide(host.doubt(), (host.delay(roster.now), HUNG_AFTER), slots, roster.keeping_up())
+        {
             Handover::Stay => {}
             Handover::Probe => {
                 let nonce = core.io.rng().next_u64();

@@ -4,18 +4,22 @@
 use leasehold_transport::Network;
 use spec::Slot;
 use spec::internal::apply::{Directory, Trust};
+use spec::internal::handover::Doubt;
+use spec::internal::slow_reads::SlowReads;
 
-use super::Server;
 use super::admission::{Asker, Intake};
+use super::{Server, machine_news};
 use crate::clock::Clock;
 use crate::failure::Failure;
 use crate::host::barriers::Purpose;
 use crate::host::executor::{Executor, Taken};
 use crate::host::{Done, NodeError, Reply, ReplyTo};
 use crate::payload::Payload;
+use crate::peer_message::AddedMessage;
 use crate::state_machine::{NotASnapshot, StateMachine};
 use crate::storage::{Storage, StorageError, task};
-use crate::wire::{Answer, Response};
+use crate::trust::owner;
+use crate::wire::{Answer, GROUP, Response};
 
 /// Calls of a user's code, which need nothing of the server.
 pub trait Work {
@@ -47,7 +51,11 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             while let Some(state) = group.host.take_obsolete() {
                 task::discard(self.core.io.journal.storage(), state);
             }
+            if let Some(number) = group.host.take_slow_read(now) {
+                group.tell_members(&AddedMessage::SlowRead(number), &mut self.core.io.endpoint);
+            }
         }
+        machine_news::answer_index_queries(&mut self.core, self.dispatch.replies(), now);
         self.dispatch.send_replies(&mut self.core, now);
     }
 
@@ -101,8 +109,20 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// What the data directory says of the state machine behind merged groups.
     pub(crate) fn merged_directory(&mut self) -> Directory {
         let (trust, random) = (self.core.io.trusts.get(None), self.core.io.rng().next_u64());
-        let is_new = self.core.groups.hosted().all(|group| group.began_new);
-        Directory { trust, is_new, snapshot: Slot::NONE, random }
+        let is_new = self.core.groups.hosted().all(|group| group.began_new.is_some());
+        let made_by = self.core.groups.first().and_then(|group| group.began_new).unwrap_or_default();
+        let owner = owner(self.core.setup.cluster, self.core.setup.server, None);
+        Directory { trust, is_new, made_by, owner, random, ..Directory::default() }
+    }
+
+    pub(crate) fn share_merged_news(&mut self, doubt: Option<Doubt>, slow_read: Option<u64>) -> SlowReads {
+        self.core.groups.hosted_mut().for_each(|group| group.host.merged_doubt = doubt);
+        let Some(first) = self.core.groups.get(GROUP) else { return SlowReads::default() };
+        if let Some(number) = slow_read {
+            first.tell_members(&AddedMessage::SlowRead(number), &mut self.core.io.endpoint);
+            self.core.io.endpoint.flush();
+        }
+        first.host.slow_reads.clone()
     }
 
     pub(crate) fn store_merged_trust(&mut self, trust: Trust) -> Result<(), StorageError> {

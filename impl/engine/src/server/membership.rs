@@ -54,20 +54,22 @@ impl<S: StateMachine> Roster<'_, S> {
     /// The best successor as leader: the most up-to-date voter that was heard from recently, if any.
     pub(super) fn successor(&self) -> Option<ServerId> {
         let furthest = |of| self.peers.furthest(of, self.group.id, self.alive_since());
-        furthest(self.voters().without(self.catching_up())).or_else(|| furthest(self.voters()))
+        furthest(self.voters().without(self.unfit())).or_else(|| furthest(self.voters()))
     }
 
-    /// Those that lag in time. A few slots may take long, on a slow link or in a slow machine.
-    fn catching_up(&self) -> ServerSet {
-        self.survey.catching_up(self.group.id, self.group.replica.epoch(), None, self.now)
+    /// Those whose copy is in doubt, or that lag in time. A few slots may take long, on a slow link or in a slow machine.
+    fn unfit(&self) -> ServerSet {
+        self.survey
+            .catching_up(self.group.id, self.group.replica.epoch(), None, self.now)
+            .union(self.group.doubted_peers.at(self.now))
     }
 
-    /// The other voters that are heard and keep up, each with the slot that its state machine has applied.
+    /// The other voters that are heard, keep up and are not in doubt, each with the slot that its state machine has applied.
     pub(super) fn keeping_up(&self) -> impl Iterator<Item = (Slot, ServerId)> {
-        let lagging = self.catching_up();
+        let unfit = self.unfit();
         let able = self.survey.statuses(self.group.id, self.now).filter(|it| it.hindrance().is_none());
         able.map(|it| (it.applied, ServerId(it.server)))
-            .filter(move |&(_, it)| self.is_live_voter(it) && !lagging.contains(it))
+            .filter(move |&(_, it)| self.is_live_voter(it) && !unfit.contains(it))
     }
 
     pub(super) fn is_live_voter(&self, server: ServerId) -> bool {
@@ -80,7 +82,7 @@ impl<S: StateMachine> Roster<'_, S> {
         let voters = self.voters();
         let home = voters.iter().nth(usize::from(self.group.id) % usize::from(voters.len().max(1)))?;
         let is_another = home != self.group.replica.config().me;
-        (is_another && self.group.leads() && self.ready().without(self.catching_up()).contains(home))
+        (is_another && self.group.leads() && self.ready().without(self.unfit()).contains(home))
             .then_some(home)
     }
 

@@ -1,7 +1,7 @@
 //! Builds a server's status and report from its parts. Nothing here changes the server.
 
 use leasehold_transport::Network;
-use spec::{Epoch, LocalTime, ServerId, Slot, Span};
+use spec::{Epoch, LocalTime, ServerId, ServerSet, Slot, Span};
 
 use super::execute::Io;
 use super::group::Group;
@@ -105,12 +105,17 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
         let is_member = groups.directory().is_member(group, setup.server);
         let applied = status.as_ref().map_or(Slot::NONE, |status| status.applied);
         let working = survey.statuses(group, now).filter(|status| status.hindrance().is_none());
+        let doubt = groups.get(group).and_then(|it| it.host.doubt()).filter(|_| is_member);
+        let doubted_peers = groups.get(group).map_or(ServerSet::EMPTY, |it| it.doubted_peers.at(now));
+        let verdict = verdict.with_doubted(doubted_peers.iter().chain(doubt.map(|_| setup.server)).collect());
         GroupReport {
             is_behind: is_member && survey.is_behind(group, applied, now),
-            is_stuck: is_member
-                && groups.get(group).is_some_and(|Group { host, .. }| {
-                    host.delay(now) >= STALLED_AFTER || !host.seen().applier.may_read(Slot::NONE)
-                }),
+            disputers: doubt.unwrap_or_default().disputers,
+            is_stuck: doubt.is_some()
+                || is_member
+                    && groups.get(group).is_some_and(|Group { host, .. }| {
+                        host.delay(now) >= STALLED_AFTER || !host.seen().applier.may_read(Slot::NONE)
+                    }),
             working_peers: working.map(|status| ServerId(status.server)).collect(),
             group,
             epoch: epoch.name,

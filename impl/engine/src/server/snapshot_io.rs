@@ -184,6 +184,13 @@ fn receive<S: StateMachine>(
     let Some(loaded) = group.receiving.take_loaded() else { return Ok(()) };
     let (mut verified, state) = loaded.inspect_err(|_| group.snapshots.set_loading(false))?;
     let slot = verified.head.slot();
+    if !group.host.seen().applier.admits(slot) {
+        group.snapshots.set_loading(false);
+        discard(storage, (verified, state));
+        return Err(Failure::Disk(
+            "it would replace a state that is disputed, or may be ahead of the cluster".into(),
+        ));
+    }
     set_inherited(&mut verified.head, slot.0);
     if let State::Loaded(_) = state {
         return write_fetched(group, storage, verified, Some(state));

@@ -24,6 +24,8 @@ pub struct Verdict {
     without_directory: ServerSet,
     /// Voters that are up, and that another voter does not hear.
     unheard: ServerSet,
+    /// Members whose copy of the state answers nothing.
+    doubted: ServerSet,
     /// Servers that see clocks out of step.
     apart: u8,
     /// If the finding is true of some groups only: the first of them, and how many more.
@@ -40,6 +42,8 @@ enum Finding {
     NoAnswer,
     NoQuorum,
     NoLeader,
+    /// Updates are chosen, but no voter may give their results.
+    AllDoubted,
     /// Only this many servers were asked.
     TooFewAsked(u8),
     Works,
@@ -81,6 +85,7 @@ impl Verdict {
         catching_up: ServerSet::EMPTY,
         without_directory: ServerSet::EMPTY,
         unheard: ServerSet::EMPTY,
+        doubted: ServerSet::EMPTY,
         apart: 0,
         groups: None,
     };
@@ -128,6 +133,7 @@ impl Verdict {
             catching_up: ServerSet::EMPTY,
             without_directory: those(Status::is_directory_gone),
             unheard: ServerSet::EMPTY,
+            doubted: ServerSet::EMPTY,
             apart: those(|status| !status.clocks_apart.is_empty()).len(),
             groups: None,
         }
@@ -159,6 +165,7 @@ impl Verdict {
             catching_up,
             without_directory,
             unheard: all(|it| it.unheard),
+            doubted: all(|it| it.doubted),
             apart,
             ..worst
         }
@@ -199,13 +206,24 @@ impl Verdict {
         }
     }
 
+    /// Adds the members whose copy is disputed, or waits to be replaced.
+    pub(crate) fn with_doubted(self, doubted: ServerSet) -> Self {
+        let has_none =
+            self.finding == Finding::Works && self.servers.without(self.down).without(doubted).is_empty();
+        Self { finding: if has_none { Finding::AllDoubted } else { self.finding }, doubted, ..self }
+    }
+
     /// The verdict's severity.
     #[must_use]
     pub fn health(&self) -> Health {
         match self.finding {
             Finding::Works if self.faults().is_empty() => Health::Well,
             Finding::Works => Health::Impaired,
-            Finding::NoLeader | Finding::NoQuorum | Finding::NoAnswer | Finding::Stalled => Health::Waiting,
+            Finding::AllDoubted
+            | Finding::NoLeader
+            | Finding::NoQuorum
+            | Finding::NoAnswer
+            | Finding::Stalled => Health::Waiting,
             Finding::Removed | Finding::TooFewAsked(_) => Health::Unknown,
         }
     }
@@ -213,7 +231,7 @@ impl Verdict {
     /// Whether, in every group, enough servers vote to write or, without a leader, to elect one.
     #[must_use]
     pub fn has_quorum(&self) -> bool {
-        matches!(self.finding, Finding::Works | Finding::NoLeader)
+        matches!(self.finding, Finding::Works | Finding::NoLeader | Finding::AllDoubted)
     }
 
     fn faults(&self) -> String {
@@ -221,6 +239,7 @@ impl Verdict {
         let all = [
             (self.down.len(), "down"),
             (self.idle.len(), "not voting"),
+            (self.doubted.len(), "with a disputed or discarded state"),
             (self.catching_up.len(), "catching up"),
             (self.without_directory.len(), "without a data directory"),
             (self.unheard.without(self.down).len(), "not heard by all others"),
@@ -251,6 +270,7 @@ impl fmt::Display for Verdict {
             Finding::Works if faults.is_empty() => f.write_str("all well"),
             Finding::Works => f.write_str(&faults),
             Finding::NoLeader => write!(f, "no leader yet{in_group}: writes wait{because}"),
+            Finding::AllDoubted => write!(f, "no trusted copy{in_group}: reads and writes wait{because}"),
             Finding::NoQuorum => write!(f, "no quorum{in_group}: writes wait{because}"),
             Finding::NoAnswer => write!(f, "no server answers{in_group}"),
             Finding::Stalled => f.write_str("stalled: this server stands still. Check its disk"),

@@ -60,6 +60,8 @@ pub struct GroupReport {
     pub is_behind: bool,
     /// Whether its state machine answers no reads: it hangs, waits to be replaced, or differs from another copy.
     pub is_stuck: bool,
+    /// The servers whose results differ from this server's, while nobody knows which are right.
+    pub disputers: ServerSet,
     /// The other servers that answer for this group, and neither recover nor have a full disk.
     pub working_peers: ServerSet,
     /// Its leader, if one is heard.

@@ -53,6 +53,7 @@ pub fn report() -> Report {
         is_member: true,
         is_behind: false,
         is_stuck: false,
+        disputers: spec::ServerSet::EMPTY,
         working_peers: [ServerId(1)].into_iter().collect(),
         leader: Some(ServerId(0)),
         verdict: Verdict::of(3, peers.iter().flat_map(|peer| &peer.status).chain([&status()])),

@@ -7,8 +7,9 @@ use leasehold_engine::clock::millis;
 use leasehold_engine::server::SnapshotPolicy;
 use leasehold_engine::state_machine::Frozen;
 use leasehold_engine::wire::GROUP;
-use spec::internal::copies::{Copies, Verdict};
-use spec::{LocalTime, ServerId, Span};
+use spec::internal::apply::Trust;
+use spec::internal::copies::Copies;
+use spec::{LocalTime, ServerId, Slot, Span};
 use tokio::sync::oneshot::Receiver;
 use tokio::sync::oneshot::error::TryRecvError;
 
@@ -109,19 +110,17 @@ impl Checkpoints {
     ) -> Option<String> {
         let Some(Upload::Confirming { id, snapshot, since }) = &mut self.upload else { return None };
         let behind = executor.position().bytes().saturating_sub(id.position.bytes());
-        let alarm = match copies.verdict(id.position.applied) {
-            Verdict::Confirmed => None,
-            Verdict::Open
-                if (self.is_wanted || behind > self.policy.bytes) && now >= *since + CONFIRM_WITHIN =>
-            {
-                Some(format!(
-                    "no majority of the executors has confirmed the checkpoint of slot {}. It is used all the same, because an executor \
-                 waits for it, or the updates after it pile up. Are the others down, far behind, or of another version? Remove those that are gone",
-                    id.position.applied
-                ))
-            }
-            Verdict::Open | Verdict::Disputed => return None,
-        };
+        let slot = id.position.applied;
+        let is_overdue = (self.is_wanted || behind > self.policy.bytes) && now >= *since + CONFIRM_WITHIN;
+        if !executor.applier.trust().vouches_for(Slot(slot)) || !(copies.confirm(slot) || is_overdue) {
+            return None;
+        }
+        let alarm = (!copies.confirm(slot)).then(|| {
+            format!(
+                "no majority of the executors has confirmed the checkpoint of slot {slot}. It is used all the same, because an executor \
+                 waits for it, or the updates after it pile up. Are the others down, far behind, or of another version? Remove those that are gone"
+            )
+        });
         self.upload = Some(send_part(server, id.clone(), std::mem::take(snapshot), 0));
         alarm
     }
@@ -134,10 +133,12 @@ impl Checkpoints {
         }
     }
 
-    /// Takes the next step, if that is due. A part that is refused ends the upload: another executor is the primary.
+    /// Takes the next step, if that is due. A part that is refused ends the upload: another executor is the primary. So does a
+    /// dispute.
     pub(super) fn advance(
         &mut self,
         server: &mut dyn Groups,
+        trust: &Trust,
         spawn: Spawn<'_>,
         now: LocalTime,
     ) -> io::Result<()> {
@@ -165,7 +166,9 @@ impl Checkpoints {
             },
             Some(Upload::Sending { id, snapshot, sent, mut request }) => match request.take_reply() {
                 None => Some(Upload::Sending { id, snapshot, sent, request }),
-                Some(Ok(Reply::Accepted)) if sent < snapshot.len() => {
+                Some(Ok(Reply::Accepted))
+                    if sent < snapshot.len() && trust.vouches_for(Slot(id.position.applied)) =>
+                {
                     Some(send_part(server, id, snapshot, sent))
                 }
                 Some(_) => {

@@ -2,7 +2,8 @@
 //!
 //! An executor writes a [`Note`] into the first group's log, with its hash of the updates since the latest checkpoint. The others answer
 //! with theirs of that range. Notes are no part of the replicated state, so servers of the release before them apply the same log and
-//! read the same snapshots. A server that may have missed notes greets, and the others then repeat their latest.
+//! read the same snapshots. A server that may have missed notes greets, and the others then repeat their latest, and those
+//! that have differed.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -55,6 +56,7 @@ struct Check {
     theirs: BTreeMap<ServerId, Claim>,
     is_sent: bool,
     is_logged: bool,
+    has_differed: bool,
 }
 
 /// What the comparison needs to know of the moment.
@@ -158,7 +160,7 @@ impl Comparison {
                     self.checks.entry(Range { from: checkpoint, to: hashes.last() }).or_default();
                 }
                 let disputers = self.copies.disputers();
-                unsent = self.compare(hashes)?;
+                unsent = self.compare(hashes, server.voters_of(GROUP).unwrap_or(self.members))?;
                 alarms.extend(dispute_alarm(disputers, self.copies.disputers()));
             }
             self.forget(hashes);
@@ -204,20 +206,34 @@ impl Comparison {
     fn repeat_latest(&mut self) {
         self.must_answer = true;
         let latest = self.checks.iter().rfind(|(_, check)| check.is_sent).map(|(range, _)| range.to);
-        self.checks.iter_mut().for_each(|(range, check)| check.is_sent &= Some(range.to) != latest);
+        self.checks
+            .iter_mut()
+            .for_each(|(range, check)| check.is_sent &= Some(range.to) != latest && !check.has_differed);
     }
 
     /// Returns the latest own hash that is not sent yet.
-    fn compare(&mut self, hashes: &Hashes) -> Result<Option<(Range, u64)>, (Halt, Diverged)> {
+    fn compare(
+        &mut self,
+        hashes: &Hashes,
+        voters: ServerSet,
+    ) -> Result<Option<(Range, u64)>, (Halt, Diverged)> {
         let (mut unsent, mut shorter) = (None, None);
-        for (&range, check) in &self.checks {
-            let Some((from, own)) = hashes.of(range.from, range.to) else { continue };
+        let dispute = self.copies.dispute();
+        dispute.into_iter().for_each(|it| self.checks.entry(it.range).or_default().has_differed = true);
+        for (&range, check) in &mut self.checks {
+            let stored = dispute.filter(|it| it.range == range).and_then(|it| Some((range.from, it.hash?)));
+            let Some((from, own)) = stored.or_else(|| hashes.of(range.from, range.to)) else { continue };
             if from > range.from {
                 shorter = Some((Range { from, ..range }, own));
                 continue;
             }
             unsent = if check.is_sent { unsent } else { Some((range, own)) };
-            let halt = self.copies.compare(range, own, &check.theirs);
+            check.has_differed |= check.theirs.values().any(|claim| claim.hash != own);
+            let up = || self.orderers.union(check.theirs.keys().copied().collect());
+            let halt = self
+                .copies
+                .compare(range, own, &check.theirs)
+                .filter(|&it| !self.copies.puts_off(it, up(), voters));
             if let Some(halt) = halt.filter(|&halt| halt == Halt::Outvoted || check.is_logged) {
                 return Err((halt, diverged(GROUP, range, own, &check.theirs)));
             }
@@ -229,7 +245,12 @@ impl Comparison {
     fn forget(&mut self, hashes: &mut Hashes) {
         while self.checks.len() > CHECKS_MAX {
             // An executor that lags keeps the checks that it reaches next.
-            let passed = self.checks.keys().next().filter(|range| range.to <= hashes.last());
+            let disputed = self.copies.dispute().map(|it| it.range);
+            let passed = self
+                .checks
+                .keys()
+                .find(|&&it| Some(it) != disputed)
+                .filter(|range| range.to <= hashes.last());
             let Some(&range) = passed.or(self.checks.keys().nth(CHECKS_MAX / 2)) else { break };
             self.checks.remove(&range);
         }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use leasehold_engine::payload::Payload;
 use leasehold_engine::state_machine::{Frozen, NotASnapshot};
 use spec::internal::apply::{Applier, Directory, Opened, Step, Take};
+use spec::internal::slow_reads::SlowReads;
 use spec::merge::{Merge, Turns};
 use spec::{LocalTime, ServerId, Slot};
 use tokio::sync::oneshot::error::TryRecvError;
@@ -54,7 +55,7 @@ pub(super) struct Executor {
     jobs: Vec<Job>,
     failure: Option<NotASnapshot>,
     state_bytes: Option<u64>,
-    /// Since when the machine has had calls without a break, and the latest.
+    /// Since when the machine has had calls without a break or a query, and the latest.
     busy: Option<(LocalTime, &'static str)>,
     changes: u64,
     now: LocalTime,
@@ -116,7 +117,9 @@ impl Executor {
     pub(super) fn prepare_call(&mut self, streams: &[Stream]) -> bool {
         if self.next.is_none() {
             self.next = self.find_call(streams);
-            let since = self.busy.map_or(self.now, |(since, _)| since);
+            // A query runs only once the machine has caught up with it.
+            let is_query = self.next.as_ref().is_some_and(|call| call.method() == "query");
+            let since = self.busy.filter(|_| !is_query).map_or(self.now, |(since, _)| since);
             self.busy = self.next.as_ref().map(|call| (since, call.method()));
         }
         self.next.is_some()
@@ -145,6 +148,7 @@ impl Executor {
             }
             match self.needed_checkpoint(streams) {
                 Some(it) if self.take(it.position()) != Take::All => self.go_to(it.position().clone()),
+                Some(it) if !self.applier.admits(Slot(it.position().applied)) => return None,
                 Some(checkpoint) => return Some(Call::Restore(checkpoint.clone())),
                 None => self.enter_next(streams)?,
             }
@@ -160,9 +164,11 @@ impl Executor {
         let (applier, executed) = (&self.applier, self.next_turn().round);
         if !self.own_reads.is_empty() && applier.may_read(Slot::NONE) {
             Some(Call::Own(self.own_reads.pop_front()?, Slot(self.applied)))
-        } else if let Some(read) = self.reads.take_ready(|round| applier.may_read_round(round, executed)) {
+        } else if let Some(read) =
+            self.reads.take_ready(|round| applier.may_read_round(round, executed), self.now)
+        {
             Some(Call::Query(read))
-        } else if self.batch.is_some() || !applier.is_current() || !is_retained(streams, &self.offsets) {
+        } else if self.batch.is_some() || !applier.is_trusted() || !is_retained(streams, &self.offsets) {
             None
         } else if self.snapshot.is_some() && applier.may_freeze(Slot(self.applied)) {
             Some(Call::Snapshot)
@@ -201,7 +207,8 @@ impl Executor {
         // If the checkpoint is too old as well, this server has yet to learn of the next.
         let helps = |at: &Position| is_retained(streams, &at.offsets) && at.turns.len() == streams.len();
         streams[0].checkpoint.as_ref().filter(|it| {
-            (self.applier.lacks_state() || !is_retained(streams, &self.offsets)) && helps(it.position())
+            let is_wanted = self.applier.lacks_state() && self.take(it.position()) == Take::All;
+            (is_wanted || !is_retained(streams, &self.offsets)) && helps(it.position())
         })
     }
 
@@ -245,7 +252,9 @@ impl Executor {
                 self.go_to(position);
             }
             Ok(Outcome::Time(update)) => {
-                if let Some(((_, done), update)) = self.time.take().zip(update) {
+                if let Some(((_, done), update)) =
+                    self.time.take().zip(update).filter(|_| self.applier.is_trusted())
+                {
                     drop(done.send(update));
                 }
             }
@@ -287,7 +296,7 @@ impl Executor {
         let next = self.next_turn();
         self.wanted = self.wanted.max(turn);
         let has_begun = turn < next || turn == next && self.batch.is_some();
-        let reply = (has_begun && self.applier.is_current())
+        let reply = (has_begun && self.applier.is_trusted())
             .then(|| self.results.fetch(turn, skip, travel, self.now));
         reply.flatten().unwrap_or(Reply::Awaits(next.group))
     }
@@ -308,8 +317,18 @@ impl Executor {
 
     pub(super) fn read(&mut self, round: u64, query: &Payload, nonce: Option<u64>) -> Reply {
         self.reach(round);
-        let answer = self.reads.ask(Read { round, nonce, query: Arc::clone(&query.0) }, self.now);
-        answer.unwrap_or(Reply::Awaits(self.next_turn().group))
+        let read = Read { round, nonce, query: Arc::clone(&query.0) };
+        let answer = self.applier.is_trusted().then(|| self.reads.ask(read, self.now));
+        answer.flatten().unwrap_or(Reply::Awaits(self.next_turn().group))
+    }
+
+    /// As [`Reads::share_slow`].
+    pub(super) fn share_slow_read(
+        &mut self,
+        now: LocalTime,
+        share: impl FnOnce(Option<u64>) -> SlowReads,
+    ) -> Option<LocalTime> {
+        self.reads.share_slow(now, share)
     }
 
     /// For an executor without clients.
@@ -324,6 +343,11 @@ impl Executor {
     /// Queues reads whose round is reached.
     pub(super) fn read_own(&mut self, reads: impl Iterator<Item = OwnRead>) {
         self.own_reads.extend(reads);
+    }
+
+    /// Takes back those that have not begun.
+    pub(super) fn withdraw_own_reads(&mut self) -> VecDeque<OwnRead> {
+        std::mem::take(&mut self.own_reads)
     }
 
     pub(super) fn has_own_reads(&self) -> bool {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use leasehold_engine::clock::millis;
-use leasehold_engine::internal::{Admission, Asker};
+use leasehold_engine::internal::{Admission, Asker, INDEX_QUERY};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::wire::{Ask, GROUP};
 use leasehold_store::kv;
@@ -36,6 +36,7 @@ pub(super) fn gate(ask: &Ask) -> Admission {
 /// With these queries the commands of all releases read a group's slot, and find that the machine is not the store.
 fn is_probe(query: &[u8]) -> bool {
     query.is_empty()
+        || query == INDEX_QUERY
         || [kv::Question::Directory, kv::Question::Unfinished].iter().any(|it| it.encode() == query)
 }
 

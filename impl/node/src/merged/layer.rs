@@ -4,11 +4,14 @@ use std::sync::{Arc, Mutex};
 
 use leasehold_engine::clock::millis;
 use leasehold_engine::host::{Applied, Done};
-use leasehold_engine::internal::{Asker, LACKS_STATE, Taken, Work, check_applier, start_applier};
+use leasehold_engine::internal::{
+    Asker, LACKS_STATE, Taken, Work, check_applier, dispute_alarm, start_applier,
+};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::server::{SnapshotPolicy, Stopped};
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
 use leasehold_engine::wire::GROUP;
+use spec::internal::handover::Doubt;
 use spec::{LocalTime, ServerId, ServerSet, Span};
 
 use super::alarms::Watch;
@@ -52,6 +55,7 @@ pub struct Layer<M> {
     time: Timekeeper,
     watch: Watch,
     tick_at: LocalTime,
+    slow_read_at: Option<LocalTime>,
     /// As of the last tick: whether this server is in every group, and whether the primary is known to run.
     is_member: bool,
     has_primary: bool,
@@ -91,6 +95,7 @@ impl<M: StateMachine> Layer<M> {
             time: Timekeeper::default(),
             watch: Watch::default(),
             tick_at: LocalTime(i64::MIN),
+            slow_read_at: None,
             is_member: true,
             has_primary: false,
             alarms: Vec::new(),
@@ -165,7 +170,10 @@ impl<M: StateMachine> Layer<M> {
     /// When the layer needs the server's next step, even if nothing arrives.
     pub(super) fn due(&self) -> LocalTime {
         let work = self.has_work.then_some(LocalTime(i64::MIN));
-        [work, self.held.due(), self.local.due()].into_iter().flatten().fold(self.tick_at, LocalTime::min)
+        [work, self.held.due(), self.local.due(), self.slow_read_at]
+            .into_iter()
+            .flatten()
+            .fold(self.tick_at, LocalTime::min)
     }
 
     /// As [`Held::tend`].
@@ -181,6 +189,8 @@ impl<M: StateMachine> Layer<M> {
         let Shared { streams, inbox, executor } = &mut *lock(&shared);
         if let (None, Some(executor), Some(machine)) = (&self.start, executor.as_mut(), &self.machine) {
             executor.applier = start_applier(server.directory(), machine);
+            self.comparison.copies = executor.applier.trust().copies();
+            self.alarms.extend(dispute_alarm(ServerSet::EMPTY, self.comparison.copies.disputers()));
             let needs_peer = executor.applier.wanted_snapshot().is_some() && streams[0].checkpoint.is_none();
             self.alarms.extend(needs_peer.then(|| LACKS_STATE.into()));
         }
@@ -199,7 +209,7 @@ impl<M: StateMachine> Layer<M> {
         };
         let compared = self.comparison.tend(server, inbox, moment, &mut self.alarms);
         let Some(executor) = executor else { return Ok(()) };
-        executor.applier.set_disputed(!self.comparison.copies.disputers().is_empty());
+        executor.applier.on_compared(&self.comparison.copies);
         if let Err((halt, _)) = compared {
             executor.applier.on_halt(halt);
         }
@@ -210,6 +220,8 @@ impl<M: StateMachine> Layer<M> {
         self.checkpoints.is_wanted = inbox.wants_checkpoint && streams[0].checkpoint.is_none();
         executor.follow_up(spawn)?;
         self.alarms.extend(self.watch.of_machine(executor, now));
+        let doubt = Doubt::of(&executor.applier);
+        self.slow_read_at = executor.share_slow_read(now, |read| server.share_news(doubt, read));
         // Twice: turns that are given up may end a read's wait, and that read is then the next call.
         let is_here = self.machine.is_some();
         self.has_work = is_here && executor.prepare_call(streams);
@@ -258,13 +270,13 @@ impl<M: StateMachine> Layer<M> {
     ) {
         // A slow snapshot makes the primary lag. It goes on renewing, or its work would be for nothing.
         let is_at_work = self.checkpoints.is_at_work(executor) && first.primary == Some(self.me);
-        let is_stuck = self.watchdog.is_hung(executor, now) || executor.applier.lacks_state();
+        let is_stuck = self.watchdog.is_hung(executor, now) || executor.applier.is_in_doubt();
         if is_stuck && self.is_member && first.primary == Some(self.me) {
             self.watchdog.resign(server, first);
         }
         let is_fit = self.is_member && !is_stuck && (self.progress.keeps_up() || is_at_work);
         let claim = self.election.tend(server, first, is_fit, is_at_work || !self.has_primary, now);
-        if let Err(error) = self.checkpoints.advance(server, spawn, now) {
+        if let Err(error) = self.checkpoints.advance(server, &executor.applier.trust(), spawn, now) {
             self.alarms
                 .push(format!("no checkpoint was taken, so the groups keep their updates and grow: {error}"));
         }

@@ -48,6 +48,8 @@ pub(super) struct Local {
     groups: u16,
     /// Whether this server is in every group. Otherwise it may never execute what it waits for.
     is_member: bool,
+    /// Whether other executors are asked: for that reason, or because this copy is in doubt.
+    relays: bool,
     /// The group that was given the last batch, the slot of the last result, and whether the one before was this node's too.
     group: u16,
     last: u64,
@@ -68,6 +70,7 @@ impl Local {
             me,
             groups,
             is_member: true,
+            relays: false,
             group: GROUP,
             last: 0,
             is_alone: false,
@@ -95,7 +98,7 @@ impl Local {
 
     /// When a relayed question is next due.
     pub(super) fn due(&self) -> Option<LocalTime> {
-        if self.is_member {
+        if !self.relays {
             return None;
         }
         let reads = self.begun_reads.iter().take(RELAYED_MAX).map(|it| &it.relay);
@@ -109,12 +112,12 @@ impl Local {
         is_member: bool,
         now: LocalTime,
     ) {
-        self.is_member = is_member;
+        (self.is_member, self.relays) = (is_member, !is_member || executor.applier.is_in_doubt());
         self.finish_batch(server, executor, now);
         self.send_batch(server, executor, now);
         self.finish_reads(server, executor, now);
-        if self.begun_reads.is_empty() && !executor.has_own_reads() {
-            self.begin_reads(server, now);
+        if self.begun_reads.is_empty() && (!executor.has_own_reads() || executor.applier.is_in_doubt()) {
+            self.begin_reads(server, executor.withdraw_own_reads(), now);
         }
     }
 
@@ -130,10 +133,14 @@ impl Local {
         while let Some(turn) = batch.turn.filter(|_| !batch.callers.is_empty()) {
             let (skip, waiting) = (batch.answered, batch.callers.len());
             let reply = match executor.results(turn, skip, false) {
-                Reply::Awaits(_) if self.is_member => None,
-                Reply::Awaits(_) => {
-                    batch.relay.ask(server, self.groups, &Question::Results { turn, skip }, now)
-                }
+                Reply::Awaits(_) if !self.relays => None,
+                Reply::Awaits(_) => batch.relay.ask(
+                    server,
+                    self.groups,
+                    &Question::Results { turn, skip },
+                    self.is_member,
+                    now,
+                ),
                 reply => Some(reply),
             };
             match reply {
@@ -176,13 +183,13 @@ impl Local {
         batch.request = Request::propose(server, self.group, batch.entry.clone());
     }
 
-    fn begin_reads(&mut self, server: &mut dyn Groups, now: LocalTime) {
+    fn begin_reads(&mut self, server: &mut dyn Groups, withdrawn: VecDeque<OwnRead>, now: LocalTime) {
         let queries =
             std::iter::from_fn(|| self.reads.pop()).map(|(query, done)| OwnRead::Query(query, done));
         let backups = std::iter::from_fn(|| self.backups.pop()).map(|(_, done)| OwnRead::Backup(done));
         let nonces = (now.0.unsigned_abs()..).map(|count| count << u8::BITS | u64::from(self.me.0));
         let begin = |(read, nonce)| BegunRead { read, nonce, relay: Relay::default() };
-        self.begun_reads.extend(queries.chain(backups).zip(nonces).map(begin));
+        self.begun_reads.extend(withdrawn.into_iter().chain(queries).chain(backups).zip(nonces).map(begin));
         if !self.begun_reads.is_empty() {
             self.asking = Request::ask(server, GROUP, &Question::Turns);
         }
@@ -197,7 +204,7 @@ impl Local {
         }
         if executor.reach(self.round) {
             executor.read_own(self.begun_reads.drain(..).map(|it| it.read));
-        } else if !self.is_member {
+        } else if self.relays {
             self.relay_reads(server, now);
         }
     }
@@ -208,11 +215,12 @@ impl Local {
             self.begun_reads.get_mut(index).filter(|_| index < RELAYED_MAX)
         {
             let ended = match read {
+                OwnRead::Backup(_) if self.is_member => Some(Err(NodeError::Busy)),
                 OwnRead::Backup(_) => Some(Err(NodeError::Removed)),
                 OwnRead::Query(query, _) => {
                     let question =
                         Question::ReadOnce { round: self.round, query: query.clone(), nonce: *nonce };
-                    relay.ask(server, self.groups, &question, now).map(|reply| match reply {
+                    relay.ask(server, self.groups, &question, self.is_member, now).map(|reply| match reply {
                         Reply::Value(value) => Ok(value.0.to_vec()),
                         Reply::TooLong(bytes) => Err(Failure::TooLong { bytes }.of_read()),
                         Reply::Panicked => Err(Failure::Panicked.of_read()),

@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use leasehold_engine::clock::millis;
+use leasehold_engine::internal::SLOW_READ_EVERY;
+use spec::internal::slow_reads::SlowReads;
 use spec::{LocalTime, Span};
 
 use super::entry::Reply;
@@ -32,6 +34,9 @@ pub(super) struct Reads {
     waiting: BTreeSet<Read>,
     query_bytes: usize,
     answer_bytes: usize,
+    /// The nonce of the read that the machine executes, and when the peers are to be told of it.
+    running: Option<(u64, LocalTime)>,
+    of_peers: SlowReads,
 }
 
 fn length(reply: Option<&Reply>) -> usize {
@@ -45,6 +50,7 @@ impl Reads {
             Some((_, Some(_))) => return self.remove(&read),
             Some((asked, None)) => *asked = now,
             None if self.query_bytes >= QUERY_BYTES_MAX => {}
+            None if read.nonce.is_some_and(|it| self.of_peers.is_elsewhere(it)) => {}
             None => {
                 self.query_bytes += READ_BYTES + read.query.len();
                 self.waiting.insert(read.clone());
@@ -55,12 +61,35 @@ impl Reads {
     }
 
     /// The next read that may run, judged by its round.
-    pub(super) fn take_ready(&mut self, may_read: impl Fn(u64) -> bool) -> Option<Read> {
+    pub(super) fn take_ready(&mut self, may_read: impl Fn(u64) -> bool, now: LocalTime) -> Option<Read> {
         self.waiting.first().filter(|read| may_read(read.round) && self.answer_bytes < ANSWERS_BYTES_MAX)?;
-        self.waiting.pop_first()
+        let read = self.waiting.pop_first()?;
+        self.running = read.nonce.map(|nonce| (nonce, now + SLOW_READ_EVERY));
+        Some(read)
+    }
+
+    /// Gives `share` the nonce of a slow read, and drops the waiting reads that peers execute. Returns when to call again.
+    pub(super) fn share_slow(
+        &mut self,
+        now: LocalTime,
+        share: impl FnOnce(Option<u64>) -> SlowReads,
+    ) -> Option<LocalTime> {
+        self.of_peers = share(self.running.as_mut().filter(|(_, at)| *at <= now).map(|(nonce, at)| {
+            *at = now + SLOW_READ_EVERY;
+            *nonce
+        }));
+        if !self.of_peers.is_empty() {
+            let is_elsewhere = |read: &&Read| read.nonce.is_some_and(|it| self.of_peers.is_elsewhere(it));
+            for read in self.waiting.iter().filter(is_elsewhere).cloned().collect::<Vec<_>>() {
+                self.remove(&read);
+            }
+        }
+        // The machine's own thread may begin a waiting read at any time.
+        self.running.map(|(_, at)| at).or(self.waiting.first().map(|_| now + SLOW_READ_EVERY))
     }
 
     pub(super) fn answer(&mut self, read: &Read, reply: Reply) {
+        self.running = None;
         if let Some((_, answer @ None)) = self.all.get_mut(read) {
             self.answer_bytes += length(Some(answer.insert(reply)));
             self.waiting.remove(read);

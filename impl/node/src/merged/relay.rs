@@ -1,4 +1,5 @@
-//! Asks another executor, for a server that cannot execute because it is no member. A server can ask only the groups' leaders.
+//! Asks another executor, for a server that cannot execute because it is no member, or whose copy is in doubt. A server can ask
+//! only the groups' leaders.
 
 use leasehold_engine::clock::millis;
 use spec::{LocalTime, Span};
@@ -12,11 +13,16 @@ const PAUSE_MAX: Span = millis(250);
 /// A question fails after every leader has said so often that it cannot help.
 const REFUSALS_MAX: u16 = 8;
 
+/// The next leader is asked after so many answers to wait. By then the executor of a slow read has told its peers of that read.
+const WAITS_MAX: u8 = 8;
+
 /// One question.
 #[derive(Default)]
 pub(super) struct Relay {
     request: Request,
-    asked: u16,
+    /// The group whose leader is asked, and how often that leader has said to wait.
+    group: u16,
+    waits: u8,
     refusals: u16,
     pause: Option<Span>,
     ask_at: Option<LocalTime>,
@@ -27,30 +33,37 @@ impl Relay {
         self.ask_at
     }
 
-    /// Returns the reply in the end, which is `NoExecutor` if nobody has one.
+    /// Returns the reply in the end, which is `NoExecutor` if nobody has one. A member goes on asking, since its own executor
+    /// may come to answer.
     pub(super) fn ask(
         &mut self,
         server: &mut dyn Groups,
         groups: u16,
         question: &Question,
+        is_member: bool,
         now: LocalTime,
     ) -> Option<Reply> {
         if let Some(reply) = self.request.take_reply() {
             match reply {
-                Ok(Reply::Awaits(_)) => self.refusals = 0,
-                Ok(Reply::NoExecutor | Reply::Forgotten) | Err(_) => self.refusals += 1,
+                Ok(Reply::Awaits(_)) => (self.refusals, self.waits) = (0, self.waits + 1),
+                Ok(Reply::NoExecutor | Reply::Forgotten) | Err(_) => {
+                    (self.refusals, self.waits) = (self.refusals.saturating_add(1), WAITS_MAX)
+                }
                 Ok(reply) => return Some(reply),
             }
-            if self.refusals >= REFUSALS_MAX * groups {
+            if self.refusals >= REFUSALS_MAX * groups && !is_member {
                 return Some(Reply::NoExecutor);
+            }
+            if self.waits == WAITS_MAX {
+                (self.group, self.waits) = ((self.group + 1) % groups, 0);
+            } else if self.waits == 1 {
+                self.pause = None;
             }
             let pause = self.pause.map_or(PAUSE_MIN, |it| it.times(2).min(PAUSE_MAX));
             (self.pause, self.ask_at) = (Some(pause), Some(now + pause));
         }
         if self.request.is_idle() && self.ask_at <= Some(now) {
-            // Twice at each: the first question begins a read, and the second fetches its answer.
-            self.request = Request::ask(server, self.asked / 2 % groups, question);
-            (self.asked, self.ask_at) = (self.asked.wrapping_add(1), None);
+            (self.request, self.ask_at) = (Request::ask(server, self.group, question), None);
         }
         None
     }

@@ -9,6 +9,8 @@ use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::storage::Storage;
 use leasehold_transport::Network;
 use spec::internal::apply::{Directory, Trust};
+use spec::internal::handover::Doubt;
+use spec::internal::slow_reads::SlowReads;
 use spec::{LocalTime, Role, ServerId, ServerSet, Slot};
 use tokio::sync::oneshot::error::TryRecvError;
 use tokio::sync::oneshot::{self, Receiver};
@@ -31,6 +33,11 @@ pub trait Groups {
     fn servers_of(&self, _group: u16) -> Option<ServerSet> {
         None
     }
+    /// A group's voters, if they are known.
+    #[doc(hidden)]
+    fn voters_of(&self, _group: u16) -> Option<ServerSet> {
+        None
+    }
     /// Whether a peer and this server hear each other, and that peer can write.
     fn is_able(&self, _peer: ServerId) -> bool {
         false
@@ -42,6 +49,11 @@ pub trait Groups {
     /// Stores a change of that.
     fn store_trust(&mut self, _trust: Trust) -> Result<(), Stopped> {
         Ok(())
+    }
+    /// Tells the peers of a doubt about that state machine, and of a slow read that it executes. Returns the reads that they execute.
+    #[doc(hidden)]
+    fn share_news(&mut self, _doubt: Option<Doubt>, _slow_read: Option<u64>) -> SlowReads {
+        SlowReads::default()
     }
 }
 
@@ -70,6 +82,10 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Groups for Server<C, D, 
         Some(self.members_of(group)?.membership.members().collect())
     }
 
+    fn voters_of(&self, group: u16) -> Option<ServerSet> {
+        Some(self.members_of(group)?.membership.voters)
+    }
+
     fn is_able(&self, peer: ServerId) -> bool {
         internal::is_able(self, peer)
     }
@@ -80,6 +96,10 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Groups for Server<C, D, 
 
     fn store_trust(&mut self, trust: Trust) -> Result<(), Stopped> {
         internal::store_merged_trust(self, trust)
+    }
+
+    fn share_news(&mut self, doubt: Option<Doubt>, slow_read: Option<u64>) -> SlowReads {
+        internal::share_merged_news(self, doubt, slow_read)
     }
 }
 

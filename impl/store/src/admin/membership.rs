@@ -97,7 +97,7 @@ async fn read(
     command: &Command,
     options: &Options,
 ) -> Result<BTreeMap<GroupId, Members>, Cause> {
-    let directory = match Directory::read(client).await {
+    let directory = match Directory::read_groups(client).await {
         Err(ClientError::Unexpected) => {
             let configured = || client.store().shards().map(|(group, _)| group).collect();
             let groups = options.groups.clone().unwrap_or_else(configured);

@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use leasehold_engine::internal::{INDEX_QUERY, groups_in_index};
 use leasehold_engine::members::Members;
 use spec::shard::{DIRECTORY, GroupId};
 use spec::{Change, LocalTime, Membership, ServerId, ServerSet, Slot};
 
 use super::error::Cause;
-use crate::client::membership::members_since;
 pub(super) use crate::client::membership::{LOOK_EVERY, members, since};
+use crate::client::membership::{members_since, read_index, rejects_index_query};
 use crate::client::{Client, ClientError};
 use crate::kv::router::Groups;
 use crate::kv::{Question, Reply};
@@ -39,6 +40,26 @@ impl Directory {
         Ok(Self { next, groups, closed: closed.into_iter().collect() })
     }
 
+    /// The same, but by the leader's word if its state machine hangs or is in doubt. That does not say which groups are closed.
+    pub(super) async fn read_groups(client: &Client) -> Result<Self, ClientError> {
+        if let Some(directory) = Self::of_leader(client).await? {
+            return Ok(directory);
+        }
+        match Self::read(client).await {
+            Err(late @ ClientError::NoAnswer(_)) => Self::of_leader(client).await?.ok_or(late),
+            read => read,
+        }
+    }
+
+    async fn of_leader(client: &Client) -> Result<Option<Self>, ClientError> {
+        let (_, answer) = read_index(&client.in_group(DIRECTORY)).await?;
+        Ok(groups_in_index(&answer).map(|groups| Self {
+            next: groups.iter().max().map_or(0, |last| last.saturating_add(1)),
+            groups: groups.into_iter().collect(),
+            closed: BTreeSet::new(),
+        }))
+    }
+
     /// Fails unless the group exists.
     pub(super) fn check(&self, group: GroupId) -> Result<(), Cause> {
         match group {
@@ -49,12 +70,12 @@ impl Directory {
     }
 }
 
-/// The store's groups, by a linearizable read of its directory.
+/// The store's groups, by a linearizable read of its directory. A leader whose state machine hangs or is in doubt names them itself.
 ///
 /// # Errors
 /// [`ClientError::Unexpected`] if the servers run another state machine.
 pub async fn groups(client: &Client) -> Result<BTreeSet<GroupId>, ClientError> {
-    Ok(Directory::read(client).await?.groups)
+    Ok(Directory::read_groups(client).await?.groups)
 }
 
 /// [`members`] for several groups, which share one timeout if they are silent. Groups that were removed are left out.
@@ -62,7 +83,7 @@ pub async fn members_of(
     client: &Client,
     groups: &BTreeSet<GroupId>,
 ) -> BTreeMap<GroupId, Result<Members, ClientError>> {
-    let reads: Vec<_> = groups.iter().map(|&group| (group, client.in_group(group).read_as_of([]))).collect();
+    let reads: Vec<_> = groups.iter().map(|&group| (group, read_index(&client.in_group(group)))).collect();
     let mut all = BTreeMap::new();
     for (group, read) in reads {
         let members = async { members_since(&client.in_group(group), read.await?.0).await }.await;
@@ -139,12 +160,17 @@ impl Liveness {
 /// The members that answer this client now.
 async fn answering(client: &Client, first: &Members) -> ServerSet {
     let client = client.in_group(DIRECTORY);
-    let ask = |(&server, &at): (_, &SocketAddr)| (server, at, client.read_stale([], Some(at.into())));
+    let ask =
+        |(&server, &at): (_, &SocketAddr)| (server, at, client.read_stale(INDEX_QUERY, Some(at.into())));
     let asked: Vec<_> = first.addresses.iter().map(ask).collect();
     let mut answering = ServerSet::EMPTY;
     for (server, at, answer) in asked {
+        let answer = match answer.await {
+            Err(error) if rejects_index_query(&error) => client.read_stale([], Some(at.into())).await,
+            answer => answer,
+        };
         // Another server answers in place of a silent one.
-        if answer.await.is_ok_and(|answer| answer.server == at) {
+        if answer.is_ok_and(|answer| answer.server == at) {
             answering.insert(server);
         }
     }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use leasehold_engine::clock::to_duration;
+use leasehold_engine::internal::INDEX_QUERY;
 use leasehold_engine::members::Members;
 use spec::{LocalTime, Slot};
 
@@ -18,9 +19,26 @@ pub(crate) const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// # Errors
 /// If the group has no majority, or is removed.
 pub async fn members(client: &Client) -> Result<Members, ClientError> {
-    // Every state machine answers the empty query, which is also how a follower asks for the leader's slot.
-    let (as_of, _) = client.read_as_of([]).await?;
+    let (as_of, _) = read_index(client).await?;
     members_since(client, as_of).await
+}
+
+/// Begins a linearizable read that needs no state machine.
+pub(crate) fn read_index(
+    client: &Client,
+) -> impl Future<Output = Result<(Slot, Vec<u8>), ClientError>> + use<> {
+    let (read, client) = (client.read_as_of(INDEX_QUERY), client.clone());
+    async move {
+        match read.await {
+            Err(error) if rejects_index_query(&error) => client.read_as_of([]).await,
+            read => read,
+        }
+    }
+}
+
+/// A server of 0.1.5 or earlier may do that. Every state machine answers the empty query.
+pub(crate) fn rejects_index_query(error: &ClientError) -> bool {
+    matches!(error, ClientError::Forbidden) || error.reason().is_some()
 }
 
 pub(crate) async fn members_since(client: &Client, as_of: Slot) -> Result<Members, ClientError> {
@@ -34,7 +52,7 @@ pub(crate) async fn members_since(client: &Client, as_of: Slot) -> Result<Member
             return Err(client.late());
         }
         client.pause(LOOK_EVERY).await;
-        client.read_as_of([]).await?; // That leader was deposed. A read leads the session to its successor.
+        read_index(client).await?; // That leader was deposed. A read leads the session to its successor.
     }
 }
 

@@ -10,6 +10,7 @@ use leasehold_engine::internal::Paths;
 use leasehold_engine::names::Address;
 use leasehold_engine::status::{Standing, Status};
 use leasehold_engine::wire::{Answer, Ask, GROUP, Request, Response, Settings};
+use spec::internal::handover::Doubt;
 use spec::{ServerId, Span};
 
 use super::{Destination, Link, span};
@@ -49,6 +50,8 @@ pub struct Heard<T> {
     pub answers: Vec<(Address, Option<T>)>,
     /// The paths between all servers.
     pub paths: Paths,
+    /// The copies that are in doubt, by group and server.
+    pub doubts: BTreeMap<(u16, ServerId), Doubt>,
     /// What the operating system last refused to send.
     pub send_error: Option<String>,
 }
@@ -143,7 +146,12 @@ fn ask_all<T>(
     told: impl Fn(Answer) -> Option<T>,
 ) -> io::Result<Heard<T>> {
     if groups.is_empty() {
-        return Ok(Heard { answers: Vec::new(), paths: Paths::default(), send_error: None });
+        return Ok(Heard {
+            answers: Vec::new(),
+            paths: Paths::default(),
+            doubts: BTreeMap::new(),
+            send_error: None,
+        });
     }
     let mut link = Link::to_all(destination)?;
     let (servers, mut deadline) = (link.addresses(), link.now() + span(timeout));
@@ -184,5 +192,5 @@ fn ask_all<T>(
         })
         .collect();
     let send_error = link.socket.take_send_error().map(|(_, error)| error);
-    Ok(Heard { answers, paths: Paths::of_all(link.paths.values()), send_error })
+    Ok(Heard { answers, paths: Paths::of_all(link.paths.values()), doubts: link.doubts, send_error })
 }

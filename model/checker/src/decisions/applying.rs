@@ -7,7 +7,7 @@
 use std::fmt::{self, Display, Formatter};
 
 use spec::Slot;
-use spec::internal::apply::{Answer, Applier, Directory, Opened, Step, Take, Trim, Trust};
+use spec::internal::apply::{Answer, Applier, Directory, MadeBy, Opened, Step, Take, Trim, Trust};
 use spec::internal::copies::Halt;
 
 use super::world::{Decision, Mistake, Probe, Variant, World, explore, require};
@@ -120,6 +120,7 @@ struct State {
     /// The data directory.
     trust: Trust,
     is_new: bool,
+    made_by: MadeBy,
     snapshot: Option<Snapshot>,
     has_unreadable: bool,
     /// The state machine.
@@ -179,16 +180,26 @@ impl State {
         require(is_right || slot == 0 || slot > self.chosen || self.is_exposed || self.is_bound)?;
         let own = self.snapshot.map_or(Slot::NONE, |it| Slot(it.content.slot));
         let is_new = self.is_new && !variant.is(LEFTOVER_ADOPTED);
-        let directory = Directory { trust: self.trust, is_new, snapshot: own, random: self.starts.into() };
+        let directory = Directory {
+            trust: self.trust,
+            is_new,
+            snapshot: own,
+            random: u64::from(self.starts) << u32::BITS,
+            made_by: self.made_by,
+            ..Directory::default()
+        };
         let applied = (self.keeps != Keeps::Memory).then_some(Slot(slot));
-        let mut applier =
-            Applier::start(directory, Opened { applied, origin: self.origin, version: 0 }, || true);
+        let mut applier = Applier::start(
+            directory,
+            Opened { applied, origin: self.origin.filter(|_| !variant.is(ORIGIN_IGNORED)), version: 0 },
+            || true,
+        );
         if !self.is_merged || variant.is(EMPTY_IS_ROUND_ZERO) {
             applier.reach(Slot::NONE);
         }
         self.process =
             Some(Process { applier, log_end: (slot > self.chosen).then_some(self.chosen), kept: None });
-        self.snapshot.filter(|_| applier.trusts_own_snapshot(own)).map_or(Some(()), |it| self.restore(it))
+        self.snapshot.filter(|_| applier.resumes_from(own)).map_or(Some(()), |it| self.restore(it))
     }
 
     fn restore(&mut self, Snapshot { content, last_update }: Snapshot) -> Option<()> {
@@ -304,6 +315,7 @@ impl World for State {
                     trim: Trim::default(),
                     trust: Trust::default(),
                     is_new: true,
+                    made_by: if base > 0 { MadeBy::Restore } else { MadeBy::Init },
                     snapshot: None,
                     has_unreadable: false,
                     content: Content { slot: 0, is_right: base == 0 },
@@ -381,6 +393,7 @@ impl World for State {
             }
             Action::Crash => self.process = None,
             Action::Recover => {
+                self.made_by = MadeBy::Recover;
                 (self.trust, self.snapshot, self.is_new, self.is_bound) =
                     (Trust::default(), None, true, false);
             }
@@ -396,8 +409,6 @@ impl World for State {
                 .then_some("the program cannot start from the snapshot that it has stored");
         };
         let Content { slot, is_right } = self.content;
-        let mut disputed = applier;
-        disputed.set_disputed(true);
         for index in self.base..=self.chosen {
             let asked = if variant.is(ANY_RESULT_ANSWERS) { kept } else { Some(Slot(index)) };
             if self.serves(&applier, index, variant) && !(is_right && slot >= index) {
@@ -407,8 +418,6 @@ impl World for State {
             } else if applier.answer(asked, kept) == Answer::Kept && !(is_right && kept == Some(Slot(index)))
             {
                 return Some("an update would now be acknowledged with a result that is not its own");
-            } else if disputed.may_read(Slot(index)) {
-                return Some("the state machine would now answer a read even if another copy differed");
             }
         }
         (!self.catches_up(variant)).then_some("the server can now neither catch up nor stop")

@@ -1,0 +1,29 @@
+//! Shows the copies of the state that are in doubt.
+
+use std::collections::BTreeMap;
+
+use leasehold_engine::internal::with_doubted;
+use leasehold_engine::members::name;
+use spec::ServerId;
+use spec::internal::handover::Doubt;
+
+use super::group::Group;
+
+/// Adds the members' doubts to the verdicts of their groups, and returns a line for each.
+pub(super) fn note(doubts: &BTreeMap<(u16, ServerId), Doubt>, groups: &mut [Group]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for group in groups {
+        let (id, members) = (group.id, group.servers());
+        let doubted = || members.iter().filter_map(|server| Some((server, doubts.get(&(id, server))?)));
+        group.verdict = with_doubted(group.verdict, doubted().map(|(server, _)| server).collect());
+        lines.extend(doubted().map(|(server, Doubt { disputers, slot })| match disputers.is_empty() {
+            true => format!("group {id}: server {server} has discarded its state, and waits for a peer's snapshot"),
+            false => format!(
+                "group {id}: server {server} is in a dispute with {} about the results up to slot {slot}. Start or replace the \
+                 servers that are down, or see `leasehold resolve --help`",
+                name(*disputers)
+            ),
+        }));
+    }
+    lines
+}

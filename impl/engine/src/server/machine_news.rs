@@ -1,0 +1,85 @@
+//! What servers tell each other and the operator while a state machine does not answer: that its copy is in doubt, or that it executes
+//! a slow read.
+
+use std::collections::BTreeMap;
+
+use leasehold_transport::Network;
+use spec::internal::handover::Doubt;
+use spec::{LocalTime, ServerId, ServerSet, Span};
+
+use super::core::Core;
+use super::endpoint::Endpoint;
+use super::group::Group;
+use super::leadership::HUNG_AFTER;
+use crate::clock::{Clock, millis};
+use crate::host::Reply;
+use crate::host::index_query::{INDEX_QUERY, answer_with};
+use crate::peer_message::AddedMessage;
+use crate::state_machine::StateMachine;
+use crate::storage::Storage;
+use crate::wire::{Answer, Ask, Request, Response};
+
+/// A peer repeats its news at least with each heartbeat, so this allows for some loss.
+const BELIEVED_FOR: Span = millis(1_000);
+
+/// The peers whose copy of a group is in doubt, each with the time until which that is believed.
+#[derive(Debug, Default)]
+pub(super) struct DoubtedPeers(BTreeMap<ServerId, LocalTime>);
+
+impl DoubtedPeers {
+    pub(super) fn at(&self, now: LocalTime) -> ServerSet {
+        self.0.iter().filter(|(_, until)| now < **until).map(|(&server, _)| server).collect()
+    }
+}
+
+impl<S: StateMachine> Group<S> {
+    pub(super) fn on_doubt(&mut self, from: ServerId, doubt: Doubt, now: LocalTime) {
+        self.doubted_peers.0.insert(from, now + BELIEVED_FOR);
+        self.host.digest().on_dispute(from, doubt.slot);
+    }
+
+    pub(super) fn on_slow_read(&mut self, number: u64, now: LocalTime) {
+        self.host.slow_reads.on_notice(number, now + BELIEVED_FOR);
+    }
+
+    pub(super) fn tell_members(&self, message: &AddedMessage, endpoint: &mut Endpoint<impl Network>) {
+        let others = self.replica.epoch().membership.members().filter(|&it| it != self.replica.config().me);
+        others.for_each(|to| endpoint.send_added(to, self.id, message));
+    }
+}
+
+/// Tells the peers of each copy that is in doubt, and asks them what may end the doubt. Call it with each heartbeat.
+pub(super) fn share_doubts(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+    for group in core.groups.hosted_mut() {
+        let Some(doubt) = group.host.doubt() else { continue };
+        group.tell_members(&AddedMessage::Doubt(doubt), &mut core.io.endpoint);
+        group.host.digest().on_dispute(core.setup.server, doubt.slot);
+        if group.host.seen().applier.needs_log_end() {
+            // A server that recovers or joins may know no leader.
+            let number = *group.host.log_end_question.get_or_insert_with(|| core.io.rng().next_u64());
+            for peer in group.replica.epoch().membership.voters.iter().filter(|&it| it != core.setup.server) {
+                let Some(address) = core.io.endpoint.address(peer) else { continue };
+                let ask = Ask::Read(INDEX_QUERY.into());
+                core.io.endpoint.ask(address, group.id, Request { number, ask });
+            }
+        }
+    }
+}
+
+/// Answers the [index queries](crate::host::index_query) that the handlers have let through.
+pub(super) fn answer_index_queries(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    replies: &mut Vec<Reply>,
+    now: LocalTime,
+) {
+    while let Some((id, (to, number, as_of))) =
+        { core.groups.hosted_mut().find_map(|it| Some((it.id, it.host.indexed.pop()?))) }
+    {
+        let names_groups = core.groups.get(id).is_some_and(|Group { host, .. }| {
+            (host.seen().applier.is_in_doubt() || host.delay(now) >= HUNG_AFTER) && !host.may_lack_groups()
+        });
+        let groups = core.groups.directory().iter().map(|(id, _)| id);
+        let value = if names_groups { answer_with(groups) } else { Vec::new() }.into();
+        replies.push(Reply::Client(to, id, Response { number, answer: Answer::Value { value, as_of } }));
+    }
+}

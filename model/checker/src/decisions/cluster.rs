@@ -1,0 +1,112 @@
+//! Sampled runs of three or five whole servers: a real replica, a disk, a state machine, and the small handlers between them.
+//!
+//! Servers crash between any two inputs, are cut off, are recovered, and find another cluster's database. State machines hang, one
+//! of them miscounts once, and one query is slow. Then the faults end, except that one server may stay dead or hung, and reads must
+//! return. The oracle judges by the values that were really chosen, and calls no handler.
+//!
+//! The members never change. The merged order has one group here: its copies share checkpoints, and compare sums over ranges.
+
+mod clients;
+mod faults;
+mod hashes;
+mod host;
+mod machine;
+mod oracle;
+mod server;
+mod surroundings;
+
+use std::collections::BTreeSet;
+
+use spec::ServerId;
+
+use super::world::{Decision, Explored, Mistake, Run, Variant};
+use clients::Clients;
+use server::Server;
+use surroundings::Surroundings;
+
+pub(super) const DECISION: Decision = Decision {
+    name: "cluster",
+    handler: "{apply,copies,handover,slow_reads}.rs",
+    claim: "a doubted state stays in, no right copy halts, a read blocks one server, and reads return",
+    mistakes: &[
+        HEIR_IS_WITNESS,
+        DISPUTED_STATE_SENT,
+        DISPUTE_FORGOTTEN,
+        RECOVER_FORGETS,
+        SALVAGE_TRUSTS_ALL,
+        HUNG_LEADER_STAYS,
+        DOUBTED_LEADER_STAYS,
+        NO_PROBE,
+        SLOW_READ_REPEATED,
+    ],
+    explore: sample,
+};
+
+const HEIR_IS_WITNESS: Mistake = Mistake {
+    name: "heir-is-witness",
+    instead: "a copy that has restored another's snapshot counts as a second witness",
+};
+const DISPUTED_STATE_SENT: Mistake = Mistake {
+    name: "disputed-state-sent",
+    instead: "a copy gives out its state although another differs from it",
+};
+const DISPUTE_FORGOTTEN: Mistake =
+    Mistake { name: "dispute-forgotten", instead: "a restart forgets a dispute" };
+const RECOVER_FORGETS: Mistake =
+    Mistake { name: "recover-forgets", instead: "`recover` drops the doubts of the old data directory" };
+const SALVAGE_TRUSTS_ALL: Mistake = Mistake {
+    name: "salvage-trusts-all",
+    instead: "a salvage takes a snapshot that was disputed or outvoted",
+};
+const HUNG_LEADER_STAYS: Mistake =
+    Mistake { name: "hung-leader-stays", instead: "a leader whose state machine hangs goes on leading" };
+const DOUBTED_LEADER_STAYS: Mistake =
+    Mistake { name: "doubted-leader-stays", instead: "a leader whose copy may not answer goes on leading" };
+const NO_PROBE: Mistake =
+    Mistake { name: "no-probe", instead: "an idle leader does not find out whose state machine works" };
+const SLOW_READ_REPEATED: Mistake = Mistake {
+    name: "slow-read-repeated",
+    instead: "a new leader executes a read that the old one still executes",
+};
+
+const RUNS: usize = 2_000;
+/// The term of a lease, in ticks. All other times follow from it.
+const TERM: i64 = 24;
+
+fn sample(mistake: Option<Mistake>) -> Explored {
+    let mut unreached = BTreeSet::from(oracle::PROBES);
+    for seed in 0..RUNS {
+        let mut cluster = Cluster::new(seed as u64, Variant(mistake));
+        cluster.run();
+        let Surroundings { setting, oracle, .. } = cluster.around;
+        unreached.retain(|probe| !oracle.reached.contains(probe));
+        if let Some((fault, steps)) = oracle.violation {
+            let run = Some(Run { setting: format!("Sampled run {seed}. {setting}"), steps, fault });
+            return Explored { states: 0, sampled: seed + 1, run, unreached: Vec::new() };
+        }
+    }
+    Explored { states: 0, sampled: RUNS, run: None, unreached: unreached.into_iter().collect() }
+}
+
+struct Cluster {
+    servers: Vec<Server>,
+    clients: Clients,
+    around: Surroundings,
+}
+
+impl Cluster {
+    fn new(seed: u64, variant: Variant) -> Self {
+        let around = Surroundings::new(seed, variant);
+        let servers = (0..around.setting.servers).map(|id| Server::new(ServerId(id))).collect();
+        Self { servers, clients: Clients::default(), around }
+    }
+
+    fn tick(&mut self) {
+        self.around.now += 1;
+        for (from, to, packet) in self.around.take_arrived() {
+            self.servers[usize::from(to.0)].receive(from, packet, &mut self.around);
+        }
+        self.clients.tick(&mut self.servers, &mut self.around);
+        self.servers.iter_mut().for_each(|server| server.tick(&mut self.around));
+    }
+}

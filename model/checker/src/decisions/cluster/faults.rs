@@ -1,0 +1,237 @@
+//! The course of a run: faults at random, their end, and the operator's remedies if reads do not return by themselves.
+
+use spec::internal::apply::Trust;
+use spec::{Durable, Slot};
+
+use super::machine::{Machine, State};
+use super::oracle::RESOLVES;
+use super::server::{Disk, Server};
+use super::{Cluster, RECOVER_FORGETS, SALVAGE_TRUSTS_ALL, TERM};
+
+const FAULTS_FOR: i64 = 16 * TERM;
+/// The time in which reads must return.
+const PATIENCE: i64 = 30 * TERM;
+const FOREIGN_ORIGIN: u64 = u64::MAX;
+/// No run gets that far.
+const FAR_AHEAD: Slot = Slot(100_000);
+
+#[derive(Clone, Copy)]
+enum Fault {
+    Crash,
+    Hang,
+    Cut,
+    Recover,
+    LoseDirectory,
+    EmptyDatabase,
+    ForeignDatabase,
+}
+
+const FAULTS: [Fault; 7] = [
+    Fault::Crash,
+    Fault::Hang,
+    Fault::Cut,
+    Fault::Recover,
+    Fault::LoseDirectory,
+    Fault::EmptyDatabase,
+    Fault::ForeignDatabase,
+];
+
+impl Cluster {
+    pub(super) fn run(&mut self) {
+        let random = &mut self.around.random;
+        // Each run has only some kinds of fault, so that those meet often.
+        let faults: Vec<_> = FAULTS.into_iter().filter(|_| random.one_in(3)).chain([Fault::Crash]).collect();
+        let (odds, miscount_at) = (random.pick(&[25, 50, 100]), random.time_up_to(FAULTS_FOR));
+        let slow_read_at = random.time_up_to(4 * FAULTS_FOR);
+        while self.around.now < FAULTS_FOR {
+            let server = self.around.random.below(self.servers.len());
+            if self.around.now == miscount_at {
+                self.servers[server].process.iter_mut().for_each(|it| it.host.miscounts = true);
+            } else if self.around.now == slow_read_at {
+                self.clients.begin_read(true, &mut self.around);
+            } else if self.around.random.one_in(odds) {
+                let fault = self.around.random.pick(&faults);
+                self.strike(fault, server);
+            }
+            if self.around.cut.is_some_and(|(_, until)| self.around.now < until + TERM) {
+                self.around.oracle.executes_slow_read = None;
+            }
+            self.tick();
+            self.salvage(server);
+        }
+        self.end_faults();
+        self.demand_reads();
+        if self.around.random.one_in(32) {
+            self.demand_rest();
+        }
+    }
+
+    /// A server recovers only from all of the others.
+    fn is_any_recovering(&self) -> bool {
+        self.servers.iter().filter(|it| it.disk.incarnation > 0).any(|Server { disk, .. }| {
+            let durable: Durable<u8> = disk.records.iter().cloned().collect();
+            durable.recovering || durable.incarnation < disk.incarnation
+        })
+    }
+
+    fn strike(&mut self, fault: Fault, id: usize) {
+        let may_recover = matches!(fault, Fault::Recover | Fault::LoseDirectory) && !self.is_any_recovering();
+        let (server, around) = (&mut self.servers[id], &mut self.around);
+        let until = around.now + around.random.time_up_to(6 * TERM);
+        if may_recover && around.setting.has_database {
+            around.oracle.no_witnesses.insert(server.id); // A snapshot is to replace that database.
+        }
+        let what = match fault {
+            Fault::Crash => return server.crashes_in = Some(around.random.below(12)),
+            Fault::Hang => {
+                let Some(process) = &mut server.process else { return };
+                process.host.busy_until = process.host.busy_until.max(until);
+                "has a state machine that hangs for a while"
+            }
+            Fault::Cut => {
+                around.cut = Some((server.id, until));
+                "is cut off for a while"
+            }
+            Fault::Recover if may_recover => {
+                server.stop(around);
+                let trust =
+                    if around.variant.is(RECOVER_FORGETS) { Trust::default() } else { server.disk.trust };
+                server.disk = Disk { incarnation: server.disk.incarnation + 1, trust, ..Disk::default() };
+                "is stopped for `recover --force`"
+            }
+            Fault::LoseDirectory if may_recover => {
+                server.stop(around);
+                server.disk = Disk { incarnation: server.disk.incarnation + 1, ..Disk::default() };
+                around.oracle.forget_warnings(server.id);
+                "loses its whole data directory, and is recovered"
+            }
+            Fault::EmptyDatabase if around.setting.has_database => {
+                server.stop(around);
+                server.machine = Machine::default();
+                "is stopped, and loses its database"
+            }
+            Fault::ForeignDatabase if around.setting.has_database => {
+                server.stop(around);
+                // Nothing shows that a database is foreign which names no origin and is not ahead.
+                let origin = around.setting.has_origin.then_some(FOREIGN_ORIGIN);
+                let slot = if origin.is_some() && around.random.one_in(2) { Slot(2) } else { FAR_AHEAD };
+                server.machine = Machine {
+                    state: State { slot, is_foreign: true, ..State::default() },
+                    origin,
+                    ..Machine::default()
+                };
+                "is stopped, and gets another cluster's database"
+            }
+            _ => return,
+        };
+        around.oracle.tell(format!("server {id} {what}"));
+    }
+
+    /// Shows the oracle the snapshot from which a salvage of a server's disk would begin. A checkpoint is no one server's.
+    fn salvage(&mut self, id: usize) {
+        let (Server { id, disk, process, .. }, around) = (&self.servers[id], &mut self.around);
+        let may_take = |slot| disk.trust.vouches_for(slot) || around.variant.is(SALVAGE_TRUSTS_ALL);
+        if process.is_none()
+            && !around.setting.is_merged
+            && let Some((_, image)) = disk.images.iter().rfind(|(slot, _)| may_take(**slot))
+        {
+            around.oracle.on_leaving(*id, "a salvage", image.state);
+        }
+    }
+
+    /// Afterwards one server may die or hang for good.
+    fn end_faults(&mut self) {
+        let around = &mut self.around;
+        (around.is_lossy, around.cut, self.clients.are_idle) = (false, None, around.random.one_in(2));
+        self.clients.reads.clear();
+        around.oracle.tell(format!(
+            "the faults end{}",
+            if self.clients.are_idle { ", and so do the updates" } else { "" }
+        ));
+        let (victim, lasting) = (around.random.below(self.servers.len()), around.random.below(3));
+        for server in &mut self.servers {
+            if server.machine.state.is_foreign {
+                server.stop(around);
+                server.machine = Machine::default();
+            }
+            (server.crashes_in, server.start_at) = (None, around.now + 3);
+        }
+        if lasting == 0 && !self.is_any_recovering() {
+            self.around.oracle.tell(format!("server {victim} dies for good"));
+            self.servers[victim].stop(&mut self.around);
+            self.servers[victim].start_at = i64::MAX;
+        }
+        (0..3 * TERM).for_each(|_| self.tick());
+        if let Some(process) = self.servers[victim].process.as_mut().filter(|_| lasting == 1) {
+            self.around.oracle.tell(format!("the state machine of server {victim} hangs for good"));
+            process.host.busy_until = i64::MAX;
+        }
+    }
+
+    fn demand_rest(&mut self) {
+        self.around.oracle.tell("the updates end, and all state machines hang".into());
+        self.clients.are_idle = true;
+        for _ in 0..PATIENCE {
+            self.servers
+                .iter_mut()
+                .flat_map(|it| &mut it.process)
+                .for_each(|it| it.host.busy_until = i64::MAX);
+            self.tick();
+        }
+        if self.servers.iter().any(|it| it.restless_at + 4 * TERM > self.around.now) {
+            self.around.oracle.fail("leaders hand over or probe without end");
+        }
+    }
+
+    fn do_reads_return(&mut self) -> bool {
+        let read = self.clients.begin_read(false, &mut self.around);
+        (0..PATIENCE).any(|_| {
+            self.tick();
+            self.around.oracle.is_answered(read)
+        })
+    }
+
+    /// The servers that have their log, and run a right state machine.
+    fn right_copies(&self) -> impl Iterator<Item = &Server> {
+        let works = |it: &Server| {
+            it.process
+                .as_ref()
+                .is_some_and(|it| it.host.busy_until < i64::MAX && it.replica.recovering().is_none())
+        };
+        self.servers.iter().filter(move |it| works(it) && self.around.oracle.is_right(it.machine.state))
+    }
+
+    fn demand_reads(&mut self) {
+        if self.do_reads_return() {
+            return;
+        }
+        self.clients.are_idle = true;
+        (0..2 * TERM).for_each(|_| self.tick());
+        let last = self.around.oracle.last();
+        let current: Vec<_> =
+            self.right_copies().filter(|it| it.machine.state.slot == last).map(|it| it.id).collect();
+        let witnesses = current.iter().filter(|&&it| !self.around.oracle.no_witnesses.contains(it)).count();
+        if witnesses >= 2 && witnesses > self.around.oracle.tainted.len().into() {
+            return self
+                .around
+                .oracle
+                .fail("two right copies run and have applied every update, but no read returns");
+        }
+        let Some(&trusted) = current.first() else { return };
+        self.around.oracle.tell(format!("the operator runs `resolve --trust {trusted}`"));
+        self.around.oracle.reached.insert(RESOLVES);
+        for server in self.servers.iter_mut().filter(|it| it.start_at < i64::MAX) {
+            server.stop(&mut self.around);
+            server.start_at = self.around.now + 3;
+            let Disk { trust, images, .. } = &mut server.disk;
+            if server.id == trusted {
+                *trust = trust.kept(images.keys().next_back().copied().unwrap_or_default());
+            } else if trust.dispute().is_some() {
+                *trust = trust.discarded();
+            }
+        }
+        if !self.do_reads_return() {
+            self.around.oracle.fail("no read returns, even after the operator has named the right copy");
+        }
+    }
+}

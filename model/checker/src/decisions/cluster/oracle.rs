@@ -1,0 +1,219 @@
+//! Knows what was really chosen and what each server has been shown, and judges by that alone.
+//!
+//! It does not demand what no server can know:
+//! - A wrong copy answers, and its state spreads, until it has seen a right copy's hash differ.
+//! - A mistake is *masked* if its result is never compared, while later results are and agree. A state up to there passes for right.
+//! - A copy that has restored a peer's snapshot may only repeat that peer, and a database without `recall` loses its results
+//!   at a restart. Neither need be a witness, and the operator must decide unless two or more witnesses outnumber the wrong copies.
+//! - Two servers may begin one read before either can have heard of the other.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use spec::{ServerId, ServerSet, Slot};
+
+use super::TERM;
+use super::machine::{MARKER, State};
+
+const WRONG_HALTS: &str = "a wrong copy halts";
+const SPREADS: &str = "a wrong state spreads unnoticed";
+const RESTARTS: &str = "a copy restarts after it has differed";
+const REFUSES: &str = "a foreign database is refused";
+pub(super) const RESOLVES: &str = "the operator ends a dispute";
+pub(super) const TURNS_AWAY: &str = "a slow read reaches a second server";
+pub(super) const PROBES: [&str; 6] = [WRONG_HALTS, SPREADS, RESTARTS, REFUSES, RESOLVES, TURNS_AWAY];
+
+#[derive(Default)]
+pub(super) struct Oracle {
+    /// The right counts after each update.
+    history: BTreeMap<Slot, [u64; 2]>,
+    acknowledged: Slot,
+    /// The reads that have no answer, each with the slot that was acknowledged when it began.
+    reads: BTreeMap<u64, Slot>,
+    /// For each server, the peers whose hash has differed from that of its present state.
+    warned_by: BTreeMap<ServerId, ServerSet>,
+    /// The slot of the only mistake of the run, and the servers that have made or inherited it.
+    mistake: Option<Slot>,
+    pub(super) tainted: ServerSet,
+    masked_to: Slot,
+    /// The servers that need not be witnesses, and the right ones that have seen another agree since the mistake.
+    pub(super) no_witnesses: ServerSet,
+    seconded: ServerSet,
+    /// The server that executes the slow read and since when, as long as its peers can hear it.
+    pub(super) executes_slow_read: Option<(ServerId, i64)>,
+    steps: Vec<String>,
+    pub(super) reached: BTreeSet<&'static str>,
+    /// The first, with the steps up to it.
+    pub(super) violation: Option<(&'static str, Vec<String>)>,
+}
+
+impl Oracle {
+    pub(super) fn tell(&mut self, step: String) {
+        self.steps.push(step);
+    }
+
+    pub(super) fn fail(&mut self, fault: &'static str) {
+        self.violation.get_or_insert_with(|| (fault, std::mem::take(&mut self.steps)));
+    }
+
+    /// Some replica is the first to deliver each update.
+    pub(super) fn on_chosen(&mut self, slot: Slot, counter: u8) {
+        if slot > self.last() && counter != MARKER {
+            let mut counts = self.counts_at(slot);
+            counts[usize::from(counter)] += 1;
+            self.history.insert(slot, counts);
+        }
+    }
+
+    /// The slot of the last update.
+    pub(super) fn last(&self) -> Slot {
+        self.history.last_key_value().map_or(Slot::NONE, |(&slot, _)| slot)
+    }
+
+    fn counts_at(&self, slot: Slot) -> [u64; 2] {
+        self.history.range(..=slot).next_back().map_or([0; 2], |(_, &counts)| counts)
+    }
+
+    pub(super) fn is_right(&self, state: State) -> bool {
+        !state.is_foreign && state.counts == self.counts_at(state.slot)
+    }
+
+    /// A server has a peer's hash of a range, and another one of its own.
+    pub(super) fn on_difference(&mut self, server: ServerId, peer: ServerId, slot: u64) {
+        let peers = self.warned_by.entry(server).or_default();
+        if !peers.contains(peer) {
+            peers.insert(peer);
+            self.tell(format!(
+                "server {server} finds that its hash of slot {slot} differs from server {peer}'s"
+            ));
+        }
+    }
+
+    /// The same, and the two are equal.
+    pub(super) fn on_agreement(&mut self, server: ServerId, peer: ServerId, slot: Slot) {
+        match [server, peer].map(|it| self.tainted.contains(it)) {
+            _ if self.mistake.is_none_or(|it| slot < it) => {}
+            [false, false] => self.seconded.insert(server),
+            [true, true] => {}
+            _ if self.warned_by.get(&server).is_some_and(|it| it.contains(peer)) => {}
+            _ => self.masked_to = self.masked_to.max(slot),
+        }
+    }
+
+    fn is_masked(&self, state: State) -> bool {
+        state.slot <= self.masked_to || self.has_masked_heir()
+    }
+
+    /// Whether two wrong copies can pass for two witnesses.
+    fn has_masked_heir(&self) -> bool {
+        self.masked_to > Slot::NONE && self.tainted.len() > 1
+    }
+
+    /// Whether a server has differed from a copy that has nothing of the mistake.
+    fn knows_better(&self, server: ServerId) -> bool {
+        self.warned_by.get(&server).is_some_and(|peers| !peers.without(self.tainted).is_empty())
+    }
+
+    /// Nothing is left that could remind a server of a difference, or its state is another one now.
+    pub(super) fn forget_warnings(&mut self, server: ServerId) {
+        self.warned_by.remove(&server);
+    }
+
+    pub(super) fn on_start(&mut self, server: ServerId, has_lost_results: bool) {
+        if has_lost_results {
+            self.no_witnesses.insert(server);
+        }
+        self.tell(format!("server {server} starts"));
+        self.reached.extend(self.warned_by.contains_key(&server).then_some(RESTARTS));
+    }
+
+    /// Something that rests on a state leaves a server. A mistake that the server cannot know of is excused.
+    pub(super) fn on_leaving(&mut self, server: ServerId, what: &str, state: State) {
+        let fault = match () {
+            () if self.is_right(state) => return,
+            () if state.is_foreign => "another cluster's state has left a server",
+            () if !self.tainted.contains(server) => "a state has left a server that no log gives",
+            () if self.is_masked(state) => return,
+            () if self.knows_better(server) => {
+                "a wrong state has left a server that has seen a right hash differ"
+            }
+            () => return,
+        };
+        self.tell(format!("server {server} gives {what} from its state of slot {}", state.slot));
+        self.fail(fault);
+    }
+
+    pub(super) fn on_result(&mut self, server: ServerId, slot: Slot, state: State) {
+        self.acknowledged = self.acknowledged.max(slot);
+        self.on_leaving(server, "an update's result", state);
+    }
+
+    pub(super) fn on_read_begun(&mut self, read: u64) {
+        self.reads.insert(read, self.acknowledged);
+    }
+
+    pub(super) fn is_answered(&self, read: u64) -> bool {
+        !self.reads.contains_key(&read)
+    }
+
+    pub(super) fn on_answer(&mut self, server: ServerId, read: u64, state: State) {
+        self.on_leaving(server, "the answer to a read", state);
+        if self.reads.remove(&read).is_some_and(|acknowledged| state.slot < acknowledged) {
+            self.tell(format!("server {server} answers a read from its state of slot {}", state.slot));
+            self.fail("a read lacks an update that was acknowledged before");
+        }
+    }
+
+    pub(super) fn on_slow_read(&mut self, server: ServerId, now: i64) {
+        self.tell(format!("server {server} begins to execute the slow read"));
+        if self.executes_slow_read.replace((server, now)).is_some_and(|(_, since)| now > since + TERM / 4) {
+            self.fail("one read blocks two state machines");
+        }
+    }
+
+    /// A state machine's database is overwritten by a snapshot.
+    pub(super) fn on_overwrite(&mut self, server: ServerId, old: State, new: State) {
+        if old.is_foreign {
+            self.fail("another cluster's database is overwritten");
+        }
+        let has_differed =
+            self.warned_by.contains_key(&server) && !self.tainted.union(self.seconded).contains(server);
+        if has_differed
+            && !self.is_right(new)
+            && !self.is_masked(new)
+            && self.mistake.is_some_and(|it| old.slot >= it)
+        {
+            self.fail("a right database is overwritten by the wrong state that it has differed from");
+        }
+    }
+
+    /// A server goes on from another's snapshot, if only from the hash in it.
+    pub(super) fn on_inherit(&mut self, server: ServerId, state: State) {
+        self.no_witnesses.insert(server);
+        if !self.is_right(state) {
+            self.reached.insert(SPREADS);
+            self.tainted.insert(server);
+        }
+    }
+
+    pub(super) fn on_miscount(&mut self, server: ServerId, slot: Slot) {
+        self.tell(format!("server {server} miscounts in slot {slot}"));
+        self.tainted.insert(server);
+        self.mistake = Some(slot);
+    }
+
+    pub(super) fn on_halt(&mut self, server: ServerId) {
+        self.tell(format!("server {server} halts as diverged"));
+        self.reached.insert(WRONG_HALTS);
+        if !self.tainted.contains(server) && !self.has_masked_heir() {
+            self.fail("a right copy has halted");
+        }
+    }
+
+    pub(super) fn on_refusal(&mut self, server: ServerId, state: State) {
+        self.tell(format!("server {server} refuses its database, and stops"));
+        self.reached.insert(REFUSES);
+        if !state.is_foreign {
+            self.fail("a server has refused its own database");
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! What all servers of a run share: its setting, the time, chance, the network and the oracle.
+
+use std::fmt::{self, Display, Formatter};
+
+use spec::internal::copies::{Claim, Range};
+use spec::internal::handover::Doubt;
+use spec::{Incarnation, Message, ServerId, ServerSet, Slot};
+
+use super::machine::Image;
+use super::oracle::Oracle;
+use crate::decisions::world::Variant;
+use crate::random::Random;
+
+#[derive(Clone, Copy)]
+pub(super) struct Setting {
+    pub(super) servers: u8,
+    pub(super) is_merged: bool,
+    pub(super) has_database: bool,
+    pub(super) recalls: bool,
+    pub(super) has_origin: bool,
+    /// None if the state machine takes no snapshots.
+    pub(super) snapshot_slots: Option<u64>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Sender {
+    pub(super) server: ServerId,
+    pub(super) incarnation: Incarnation,
+    /// Rises with each start of its server.
+    pub(super) start: u64,
+}
+
+#[derive(Clone)]
+pub(super) enum Packet {
+    Protocol(Message<u8>),
+    TimeoutNow,
+    Heartbeat {
+        applied: Slot,
+        doubt: Option<Doubt>,
+        votes: bool,
+    },
+    Hash(Range, Claim),
+    SlowRead(u64),
+    SnapshotAsk(Slot),
+    Snapshot(Box<Image>),
+    /// Both name the start of the server that asks.
+    IndexAsk(u64),
+    Index(u64, Slot),
+}
+
+pub(super) struct Surroundings {
+    pub(super) setting: Setting,
+    pub(super) variant: Variant,
+    pub(super) now: i64,
+    pub(super) random: Random,
+    pub(super) oracle: Oracle,
+    pub(super) is_lossy: bool,
+    /// A server that hears nobody and is not heard, and until when.
+    pub(super) cut: Option<(ServerId, i64)>,
+    in_flight: Vec<(i64, (Sender, ServerId, Packet))>,
+}
+
+impl Surroundings {
+    pub(super) fn new(seed: u64, variant: Variant) -> Self {
+        let mut random = Random::new(0, seed);
+        let has_database = !random.one_in(3);
+        let setting = Setting {
+            servers: random.pick(&[3, 3, 3, 5]),
+            is_merged: random.one_in(3),
+            has_database,
+            recalls: has_database && random.one_in(2),
+            has_origin: has_database && random.one_in(2),
+            snapshot_slots: random.pick(&[None, Some(3), Some(10), Some(1_000)]),
+        };
+        let (is_lossy, oracle) = (random.one_in(2), Oracle::default());
+        Self { setting, variant, now: 0, random, oracle, is_lossy, cut: None, in_flight: Vec::new() }
+    }
+
+    pub(super) fn others(&self, me: ServerId) -> ServerSet {
+        (0..self.setting.servers).map(ServerId).filter(|&it| it != me).collect()
+    }
+
+    pub(super) fn send(&mut self, from: Sender, to: ServerId, packet: Packet) {
+        let is_cut = self.cut.is_some_and(|(it, until)| self.now < until && [from.server, to].contains(&it));
+        if to == from.server || !(is_cut || self.is_lossy && self.random.one_in(12)) {
+            self.in_flight.push((self.now + 1 + self.random.time_up_to(1), (from, to, packet)));
+        }
+    }
+
+    pub(super) fn broadcast(&mut self, from: Sender, packet: &Packet) {
+        self.others(from.server).iter().for_each(|to| self.send(from, to, packet.clone()));
+    }
+
+    pub(super) fn take_arrived(&mut self) -> Vec<(Sender, ServerId, Packet)> {
+        self.in_flight.extract_if(.., |(at, _)| *at <= self.now).map(|(_, it)| it).collect()
+    }
+}
+
+impl Display for Setting {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let order = if self.is_merged { "the merged order" } else { "a group" };
+        let place = match (self.has_database, self.recalls, self.has_origin) {
+            (false, ..) => "memory",
+            (true, false, false) => "a database",
+            (true, true, false) => "a database with `recall`",
+            (true, false, true) => "a database with `origin`",
+            (true, true, true) => "a database with `recall` and `origin`",
+        };
+        write!(f, "{} copies in {order} keep their state in {place}, ", self.servers)?;
+        match self.snapshot_slots {
+            Some(slots) => write!(f, "with a snapshot every {slots} slots."),
+            None => f.write_str("without snapshots."),
+        }
+    }
+}
