@@ -131,6 +131,13 @@ fn a_cluster_gets_a_lineage_although_a_snapshot_precedes_its_first_session() {
     });
     assert_eq!((plain, restored), (Some(NEW), Some(0x2222_2222_0000_0007)));
     assert!(!are_apart(plain, restored), "a restored server may lose its file `lineage`");
+    let mut leftover = Lineage::new(Some(EARLIER));
+    leftover.on_log(&durable);
+    assert_eq!(
+        leftover.own(),
+        Some(EARLIER),
+        "a leftover server that has fetched the snapshot must not pass for new"
+    );
 }
 
 #[test]
@@ -160,4 +167,16 @@ fn a_server_that_has_voted_takes_only_the_lineage_of_its_vote_or_of_a_quorum() {
         [&[][..], &[EARLIER], &[NEW], &[EARLIER; 2]].map(taken),
         [None, None, Some(NEW), Some(EARLIER)]
     );
+}
+
+#[test]
+fn only_an_upgraded_server_takes_one_peers_lineage_after_its_first_session_is_trimmed() {
+    let snapshot = Net::with_leftover().servers[2].0.snapshot();
+    let mut lineage = Lineage::default();
+    lineage.on_log::<u8>(&Durable::from_iter([Record::Snapshot(snapshot)]));
+    lineage.on_claim(ServerId(1), Some(NEW));
+    assert!(lineage.is_foreign(ServerId(1)));
+    lineage.set_upgraded();
+    lineage.on_history_from(ServerId(1));
+    assert_eq!(lineage.own(), Some(NEW));
 }

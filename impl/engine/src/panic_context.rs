@@ -2,8 +2,9 @@
 //! it.
 
 use std::fmt;
-use std::io::{self, Write};
 use std::thread;
+
+use crate::stderr::write_last_line;
 
 /// A guard that prints the item being processed to standard error if this thread panics. It costs nothing otherwise.
 pub(crate) struct PanicContext<F: Fn() -> W, W: fmt::Debug>(&'static str, F);
@@ -23,8 +24,7 @@ impl<F: Fn() -> W, W: fmt::Debug> PanicContext<F, W> {
 impl<F: Fn() -> W, W: fmt::Debug> Drop for PanicContext<F, W> {
     fn drop(&mut self) {
         if thread::panicking() {
-            // `eprintln!` could panic again, and abort the process.
-            let _ = writeln!(io::stderr(), "{}: {:?}", self.0, self.1());
+            write_last_line(&format!("{}: {:?}", self.0, self.1()));
         }
     }
 }

@@ -5,8 +5,6 @@
 
 mod applying;
 mod cluster;
-mod fencing;
-mod lineage;
 mod patience;
 mod reads;
 mod salvage;
@@ -22,8 +20,8 @@ pub static DECISIONS: [Decision; 8] = [
     reads::DECISION,
     cluster::DECISION,
     versions::DECISION,
-    lineage::DECISION,
-    fencing::DECISION,
+    cluster::LINEAGE,
+    cluster::FENCING,
     salvage::DECISION,
     patience::DECISION,
 ];

@@ -4,23 +4,27 @@
 //! of them miscounts once, and one query is slow. Then the faults end, except that one server may stay dead or hung, and reads must
 //! return. The oracle judges by the values that were really chosen, and calls no handler.
 //!
+//! Further runs of the same servers have rolled-back disks, or an earlier cluster's servers and clients: see `identity`.
+//!
 //! The members never change. The merged order has one group here: its copies share checkpoints, and compare sums over ranges.
 
 mod clients;
 mod faults;
 mod hashes;
 mod host;
+mod identity;
 mod machine;
 mod oracle;
+mod peers;
+mod provenance;
 mod server;
 mod surroundings;
-
-use std::collections::BTreeSet;
 
 use spec::ServerId;
 
 use super::world::{Decision, Explored, Mistake, Run, Variant};
 use clients::Clients;
+pub(super) use identity::{FENCING, LINEAGE};
 use server::Server;
 use surroundings::Surroundings;
 
@@ -39,7 +43,7 @@ pub(super) const DECISION: Decision = Decision {
         NO_PROBE,
         SLOW_READ_REPEATED,
     ],
-    explore: sample,
+    explore: |mistake| sample(mistake, RUNS, &oracle::PROBES, Cluster::run),
 };
 
 const HEIR_IS_WITNESS: Mistake = Mistake {
@@ -73,11 +77,11 @@ const RUNS: usize = 2_000;
 /// The term of a lease, in ticks. All other times follow from it.
 const TERM: i64 = 24;
 
-fn sample(mistake: Option<Mistake>) -> Explored {
-    let mut unreached = BTreeSet::from(oracle::PROBES);
-    for seed in 0..RUNS {
+fn sample(mistake: Option<Mistake>, runs: usize, probes: &[&'static str], run: fn(&mut Cluster)) -> Explored {
+    let mut unreached = probes.to_vec();
+    for seed in 0..runs {
         let mut cluster = Cluster::new(seed as u64, Variant(mistake));
-        cluster.run();
+        run(&mut cluster);
         let Surroundings { setting, oracle, .. } = cluster.around;
         unreached.retain(|probe| !oracle.reached.contains(probe));
         if let Some((fault, steps)) = oracle.violation {
@@ -85,11 +89,13 @@ fn sample(mistake: Option<Mistake>) -> Explored {
             return Explored { states: 0, sampled: seed + 1, run, unreached: Vec::new() };
         }
     }
-    Explored { states: 0, sampled: RUNS, run: None, unreached: unreached.into_iter().collect() }
+    Explored { states: 0, sampled: runs, run: None, unreached }
 }
 
 struct Cluster {
     servers: Vec<Server>,
+    /// Each has the place of one of `servers`, which never starts.
+    leftovers: Vec<Server>,
     clients: Clients,
     around: Surroundings,
 }
@@ -98,14 +104,15 @@ impl Cluster {
     fn new(seed: u64, variant: Variant) -> Self {
         let around = Surroundings::new(seed, variant);
         let servers = (0..around.setting.servers).map(|id| Server::new(ServerId(id))).collect();
-        Self { servers, clients: Clients::default(), around }
+        Self { servers, leftovers: Vec::new(), clients: Clients::default(), around }
     }
 
     fn tick(&mut self) {
         self.around.now += 1;
         for (from, to, packet) in self.around.take_arrived() {
-            self.servers[usize::from(to.0)].receive(from, packet, &mut self.around);
+            self.deliver(from, to, packet);
         }
+        self.with_leftovers(Server::tick);
         self.clients.tick(&mut self.servers, &mut self.around);
         self.servers.iter_mut().for_each(|server| server.tick(&mut self.around));
     }

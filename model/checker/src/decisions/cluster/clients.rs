@@ -52,6 +52,7 @@ impl Server {
                 let sequence = process.replica.sessions().last(session).unwrap_or(0) + 1;
                 Command::Update(Update { session, sequence, value })
             }
+            None if around.now < around.sessions_from => return,
             None => Command::Open { nonce: process.nonce },
         };
         self.give(Input::Submit(command), around);

@@ -16,7 +16,7 @@ const FOREIGN_ORIGIN: u64 = u64::MAX;
 const FAR_AHEAD: Slot = Slot(100_000);
 
 #[derive(Clone, Copy)]
-enum Fault {
+pub(super) enum Fault {
     Crash,
     Hang,
     Cut,
@@ -67,14 +67,14 @@ impl Cluster {
     }
 
     /// A server recovers only from all of the others.
-    fn is_any_recovering(&self) -> bool {
+    pub(super) fn is_any_recovering(&self) -> bool {
         self.servers.iter().filter(|it| it.disk.incarnation > 0).any(|Server { disk, .. }| {
             let durable: Durable<u8> = disk.records.iter().cloned().collect();
             durable.recovering || durable.incarnation < disk.incarnation
         })
     }
 
-    fn strike(&mut self, fault: Fault, id: usize) {
+    pub(super) fn strike(&mut self, fault: Fault, id: usize) {
         let may_recover = matches!(fault, Fault::Recover | Fault::LoseDirectory) && !self.is_any_recovering();
         let (server, around) = (&mut self.servers[id], &mut self.around);
         let until = around.now + around.random.time_up_to(6 * TERM);

@@ -18,7 +18,7 @@ pub(super) struct State {
 }
 
 /// A snapshot, with the state and the hash.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(super) struct Image {
     pub(super) protocol: Snapshot,
     pub(super) state: State,

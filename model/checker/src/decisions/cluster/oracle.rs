@@ -40,6 +40,8 @@ pub(super) struct Oracle {
     seconded: ServerSet,
     /// The server that executes the slow read and since when, as long as its peers can hear it.
     pub(super) executes_slow_read: Option<(ServerId, i64)>,
+    /// A disk was rolled back, or an earlier cluster has taken over. There may be two histories, so only records are judged.
+    pub(super) is_history_void: bool,
     steps: Vec<String>,
     pub(super) reached: BTreeSet<&'static str>,
     /// The first, with the steps up to it.
@@ -52,6 +54,12 @@ impl Oracle {
     }
 
     pub(super) fn fail(&mut self, fault: &'static str) {
+        if !self.is_history_void {
+            self.fail_always(fault);
+        }
+    }
+
+    pub(super) fn fail_always(&mut self, fault: &'static str) {
         self.violation.get_or_insert_with(|| (fault, std::mem::take(&mut self.steps)));
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use spec::internal::apply::{Directory, MadeBy, Trust};
 use spec::internal::checkpoint::begin_recovery;
+use spec::internal::fencing::Starts;
 use spec::internal::handover::{self, Doubt, Handover};
 use spec::{
     Command, Config, Delivery, Durable, Effect, Effects, Incarnation, Input, LocalTime, Message, Outcome,
@@ -12,6 +13,7 @@ use spec::{
 
 use super::host::{Host, Task};
 use super::machine::{Image, MARKER, Machine};
+use super::peers::Peers;
 use super::surroundings::{Packet, Sender, Surroundings};
 use super::{DISPUTED_STATE_SENT, DOUBTED_LEADER_STAYS, HUNG_LEADER_STAYS, NO_PROBE, TERM};
 
@@ -28,15 +30,21 @@ pub(super) struct Disk {
     pub(super) records: Vec<Record<u8>>,
     pub(super) images: BTreeMap<Slot, Image>,
     pub(super) trust: Trust,
+    pub(super) boots: u64,
+    pub(super) starts: Starts,
+    pub(super) lineage: Option<u64>,
+    /// Which records these really are. Only the oracle looks at this.
+    pub(super) serials: Vec<u64>,
 }
 
 /// What a crash loses.
 pub(super) struct Process {
-    sender: Sender,
+    pub(super) sender: Sender,
+    pub(super) peers: Peers,
     pub(super) replica: Replica<u8>,
     pub(super) host: Host,
     timers: BTreeMap<Timer, i64>,
-    unsynced: Vec<Record<u8>>,
+    pub(super) unsynced: Vec<Record<u8>>,
     held: Vec<(ServerId, Message<u8>)>,
     /// The first session of this start, which also shows where the log ended.
     pub(super) nonce: u64,
@@ -71,9 +79,10 @@ impl Server {
     fn start(&mut self, around: &mut Surroundings) {
         around.oracle.on_start(self.id, !around.setting.recalls && self.machine.state.slot > Slot::NONE);
         self.starts += 1;
+        self.disk.boots += 1;
         let Disk { incarnation, trust, .. } = self.disk;
         let mut durable: Durable<u8> = self.disk.records.iter().cloned().collect();
-        let (base, nonce) = (durable.history.base(), self.starts << u8::BITS | u64::from(self.id.0));
+        let (base, nonce) = (durable.history.base(), around.random.time_up_to(i64::MAX).unsigned_abs());
         self.disk.images.retain(|&slot, _| slot <= base);
         let of_group = |slot| if around.setting.is_merged { Slot::NONE } else { slot };
         let directory = Directory {
@@ -85,7 +94,8 @@ impl Server {
             owner: self.id.0.into(),
             random: nonce << u32::BITS,
         };
-        let sender = Sender { server: self.id, incarnation, start: self.starts };
+        let sender = Sender { server: self.id, incarnation, start: self.starts, boots: self.disk.boots };
+        let peers = Peers::start(sender, &mut self.disk, around);
         let host = Host::start(sender, directory, self.disk.images.get(&base), &self.machine, around);
         self.disk.trust = host.applier.trust();
         let unsynced = Vec::from_iter(begin_recovery(&durable, incarnation));
@@ -100,6 +110,7 @@ impl Server {
         let (timers, held, session, fit, peer_starts, asked) = Default::default();
         let process = Process {
             sender,
+            peers,
             replica,
             host,
             timers,
@@ -146,11 +157,13 @@ impl Server {
     pub(super) fn receive(&mut self, from: Sender, packet: Packet, around: &mut Surroundings) {
         self.survives(around);
         let Some(process) = &mut self.process else { return };
-        let Sender { server: peer, incarnation, start } = from;
-        let known = process.peer_starts.entry(peer).or_default();
-        if start < *known {
+        let Sender { server: peer, incarnation, start, .. } = from;
+        process.peers.store_lineage(&process.replica, &mut self.disk, around);
+        let is_admitted = process.peers.admits(from, &packet, around);
+        process.peers.store_lineage(&process.replica, &mut self.disk, around);
+        if !is_admitted {
             return;
-        } else if std::mem::replace(known, start) < start {
+        } else if process.peer_starts.insert(peer, start) != Some(start) {
             process.host.on_peer_start(peer);
         }
         match packet {
@@ -175,7 +188,7 @@ impl Server {
                 process.give(Input::Read(FIRST_INDEX_READ * start + u64::from(peer.0)), around);
             }
             Packet::Index(start, end) if start == self.starts => process.host.applier.on_log_end(end),
-            Packet::Index(..) => {}
+            Packet::Index(..) | Packet::Greeting(_) | Packet::Fenced(_) => {}
         }
     }
 
@@ -192,6 +205,11 @@ impl Server {
         // The database is now ahead of the log and of the file `trust`.
         self.survives(around);
         let Some(process) = &mut self.process else { return };
+        process.peers.tick(&process.replica, &mut self.disk, around);
+        if let Some(halt) = process.peers.halt {
+            around.provenance.on_halt(process.sender, halt, &mut around.oracle);
+            return self.stop(around);
+        }
         self.disk.records.append(&mut process.unsynced);
         process.held.drain(..).for_each(|(to, it)| around.send(process.sender, to, Packet::Protocol(it)));
         let must_stop = process.host.compare(&self.machine, around);

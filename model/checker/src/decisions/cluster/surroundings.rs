@@ -3,11 +3,14 @@
 use std::fmt::{self, Display, Formatter};
 
 use spec::internal::copies::{Claim, Range};
+use spec::internal::fencing::Fenced;
 use spec::internal::handover::Doubt;
 use spec::{Incarnation, Message, ServerId, ServerSet, Slot};
 
 use super::machine::Image;
 use super::oracle::Oracle;
+use super::peers::Greeting;
+use super::provenance::Provenance;
 use crate::decisions::world::Variant;
 use crate::random::Random;
 
@@ -22,17 +25,21 @@ pub(super) struct Setting {
     pub(super) snapshot_slots: Option<u64>,
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Sender {
     pub(super) server: ServerId,
     pub(super) incarnation: Incarnation,
     /// Rises with each start of its server.
     pub(super) start: u64,
+    /// How many starts its disk remembers.
+    pub(super) boots: u64,
 }
 
 #[derive(Clone)]
 pub(super) enum Packet {
     Protocol(Message<u8>),
+    Greeting(Box<Greeting>),
+    Fenced(Fenced),
     TimeoutNow,
     Heartbeat {
         applied: Slot,
@@ -54,6 +61,9 @@ pub(super) struct Surroundings {
     pub(super) now: i64,
     pub(super) random: Random,
     pub(super) oracle: Oracle,
+    pub(super) provenance: Provenance,
+    /// No client opens a session before this time.
+    pub(super) sessions_from: i64,
     pub(super) is_lossy: bool,
     /// A server that hears nobody and is not heard, and until when.
     pub(super) cut: Option<(ServerId, i64)>,
@@ -73,7 +83,18 @@ impl Surroundings {
             snapshot_slots: random.pick(&[None, Some(3), Some(10), Some(1_000)]),
         };
         let (is_lossy, oracle) = (random.one_in(2), Oracle::default());
-        Self { setting, variant, now: 0, random, oracle, is_lossy, cut: None, in_flight: Vec::new() }
+        Self {
+            setting,
+            variant,
+            now: 0,
+            random,
+            oracle,
+            is_lossy,
+            provenance: Provenance::default(),
+            sessions_from: 0,
+            cut: None,
+            in_flight: Vec::new(),
+        }
     }
 
     pub(super) fn others(&self, me: ServerId) -> ServerSet {
