@@ -14,7 +14,7 @@
 //! except after an unknown outcome. A slow executor holds up only its own program, and clients move to a faster one.
 //!
 //! Executors of one version compare their results. Of three or more, a wrong one halts, though it may answer clients until then. Two that
-//! differ answer no reads until a third has decided. Of two, both halt. With one, nobody notices.
+//! differ answer nothing until a third has decided. Of two, both halt. With one, nobody notices.
 //!
 //! # Limits
 //!

@@ -1,5 +1,6 @@
 //! Real nodes whose machines hang, panic, call their own node, give long answers, are upgraded, or have their own disk.
 
+mod disputes;
 mod trust;
 
 use std::collections::BTreeMap;

@@ -1,13 +1,17 @@
 //! Users' machines that are slow, hang, give long answers, are upgraded or restored, or have their own disk: with one group, and behind three.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use leasehold::sim::{Cause, Simulation};
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
 use leasehold_testkit::internal::harsh;
+use leasehold_testkit::internal::workloads::machine::subject::Subject;
+use leasehold_testkit::internal::workloads::machine::traffic::Traffic;
+use leasehold_testkit::internal::world::Faults;
 use spec::Slot;
 
-use super::seeds;
+use super::{disputes, seeds};
 
 /// The slot of the last update, and the sum of all.
 type State = [u64; 2];
@@ -113,6 +117,31 @@ fn sound_machines_pass_with_one_group() {
 #[test]
 fn sound_machines_pass_with_three_groups() {
     pass(3);
+}
+
+/// In memory, or on a disk that keeps all or falls back.
+pub(super) fn subject(seed: u64) -> Rc<Subject> {
+    let synced = (!seed.is_multiple_of(3)).then_some([0; 2]);
+    let mut subject = Subject::new(move || Sum { synced, ..Sum::default() });
+    subject.updates = Some(Box::new(|rng| (0..rng.below(5)).map(|_| 1).collect()));
+    subject.reopen = Some(Box::new(move |crashed| {
+        let crashed = crashed.downcast::<Sum>().ok()?;
+        let state = if seed % 3 == 1 { crashed.state } else { crashed.synced? };
+        Some(Box::new(Sum { state, ..*crashed }))
+    }));
+    subject.reopen.take_if(|_| synced.is_none());
+    Rc::new(subject)
+}
+
+#[test]
+fn a_dispute_outlasts_crashes_until_the_third_copy_decides() {
+    seeds::run(seeds::chosen(3), |seed| {
+        let subject = subject(seed);
+        disputes::run(
+            Traffic::world(&disputes::plan(seed), Faults::default(), &subject, None),
+            &subject.mistake,
+        )
+    });
 }
 
 #[test]

@@ -12,7 +12,7 @@ use leasehold_testkit::internal::workloads::merged::Merged;
 use leasehold_testkit::internal::world::Faults;
 
 use super::scripted::calmed;
-use super::seeds;
+use super::{disputes, machines, seeds};
 
 /// One seed in so many has a plan of Leasehold's own, which is harsher and far slower than the kit's.
 const HARSH_ONCE_IN: u64 = 8;
@@ -71,6 +71,17 @@ fn executors_join_and_leave_while_servers_are_killed() {
     let changes: u64 = all.iter().map(|it| it.faults.of(Fault::OtherMembers)).sum();
     println!("{} runs: {changes} changes of members", all.len());
     assert!(changes > 0 || all.len() == 1);
+}
+
+#[test]
+fn a_dispute_outlasts_crashes_until_the_third_executor_decides() {
+    seeds::run(seeds::chosen(3), |seed| {
+        let subject = machines::subject(seed);
+        let mut world = Merged::world(&disputes::plan(seed), 2, Faults::default(), &subject, None);
+        let merged = world.workload_as_mut::<Merged>();
+        (merged.first_executor, merged.slow) = (0, None);
+        disputes::run(world, &subject.mistake)
+    });
 }
 
 #[test]

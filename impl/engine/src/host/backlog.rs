@@ -171,3 +171,37 @@ impl Backlog {
         ))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use spec::internal::apply::{Directory, Opened};
+
+    use super::*;
+
+    struct Idle;
+
+    impl StateMachine for Idle {
+        fn apply(&mut self, _: Slot, _: &[u8]) -> Vec<u8> {
+            Vec::new()
+        }
+
+        fn query(&self, _: &[u8]) -> Vec<u8> {
+            Vec::new()
+        }
+    }
+
+    #[test]
+    fn the_delay_of_a_busy_machine_is_that_of_its_oldest_read() {
+        let mut executor =
+            Executor::new(Idle, Applier::start(Directory::default(), Opened::default(), || false));
+        let mut backlog = Backlog::default();
+        backlog.push_read(Slot::NONE, ReplyTo::Local(0), Payload::default());
+        for time in 1..100_i64 {
+            backlog.push_read(Slot::NONE, ReplyTo::Local(time.unsigned_abs()), Payload::default());
+            backlog.fill(&mut executor, &History::default(), LocalTime(time));
+            executor.run(&|| true);
+            backlog.settle(&mut executor);
+            assert_eq!(backlog.delay(LocalTime(time + 1)), Span(1));
+        }
+    }
+}

@@ -47,7 +47,7 @@ impl Relay {
             match reply {
                 Ok(Reply::Awaits(_)) => (self.refusals, self.waits) = (0, self.waits + 1),
                 Ok(Reply::NoExecutor | Reply::Forgotten) | Err(_) => {
-                    (self.refusals, self.waits) = (self.refusals.saturating_add(1), WAITS_MAX)
+                    (self.refusals, self.waits) = (self.refusals.saturating_add(1), WAITS_MAX);
                 }
                 Ok(reply) => return Some(reply),
             }

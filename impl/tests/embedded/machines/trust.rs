@@ -6,19 +6,19 @@ use std::sync::atomic::Ordering::SeqCst;
 use leasehold::data::{self, Recover};
 use leasehold::node::{Node, NodeError};
 use leasehold::server::Stopped;
-use leasehold::spec::Slot;
+use leasehold::spec::{ServerId, Slot};
 use leasehold::status::Standing;
 use leasehold::{Reason, backup};
 
 use super::{Counters, State};
 use crate::support::{Cluster, wait_for, wait_until};
 
-const EMPTY: Option<State> = Some([0; 2]);
-const RARELY: u64 = 100_000;
+pub(super) const EMPTY: Option<State> = Some([0; 2]);
+pub(super) const RARELY: u64 = 100_000;
 
 impl Counters {
     /// Three servers, of which the first two run.
-    fn two_of_three(groups: u16, disk: Option<State>, snapshot_slots: u64) -> Self {
+    pub(super) fn two_of_three(groups: u16, disk: Option<State>, snapshot_slots: u64) -> Self {
         let cluster = Cluster::of(3).groups(groups).settings(&format!("snapshot_slots = {snapshot_slots}"));
         let mut all = Self::stopped(cluster.prepare(), 3, disk);
         (0..2).for_each(|id| all.start(id));
@@ -31,17 +31,21 @@ impl Counters {
         str::from_utf8(&result).unwrap().split(' ').next().unwrap().parse().unwrap()
     }
 
-    fn assert_like_the_first(&self, id: u8) {
+    pub(super) fn assert_like_the_first(&self, id: u8) {
         let count = self.count_at(id);
         assert!(count < 1_000_000 && self.count_at(0) == count + 1, "{count}");
     }
 
-    fn await_end(&mut self, id: u8) -> Stopped {
+    pub(super) fn recover(&self, id: u8) {
+        data::recover(&self.cluster.config(id), Recover { at_least: 1, force: true }).unwrap();
+    }
+
+    pub(super) fn await_end(&mut self, id: u8) -> Stopped {
         wait_until("it stops", || self.nodes[&id].is_finished());
         self.stop(id).unwrap_err()
     }
 
-    fn add_until(&self, what: &str, holds: impl Fn() -> bool) {
+    pub(super) fn add_until(&self, what: &str, holds: impl Fn() -> bool) {
         wait_until(what, || {
             self.add(0, 10);
             holds()
@@ -84,10 +88,30 @@ fn a_leftover_database_is_refused_for_good_if_it_is_ahead_and_else_replaced() {
             all.start(2);
             assert_eq!(all.await_end(2).reason(), Some(Reason::MachineAhead(Slot(40))));
             all.add(0, 50);
+            all.recover(2);
         }
-        data::recover(&all.cluster.config(2), Recover { at_least: 1, force: true }).unwrap();
+        *all.knobs[&2].disk.lock().unwrap() = Some([30, 1_000_000]);
         all.start(2);
         all.assert_like_the_first(2);
+    }
+}
+
+#[needs::long]
+#[test]
+fn a_database_that_is_ahead_or_foreign_is_not_overwritten_once_the_logs_are_trimmed() {
+    for groups in [1, 2] {
+        let mut all = Counters::two_of_three(groups, EMPTY, 10);
+        all.add_until("the logs are trimmed", || all.knobs.values().any(|it| it.calls("snapshot") > 3));
+        let (far, knobs) = (1 << 30, std::sync::Arc::clone(&all.knobs[&2]));
+        for (slot, origin, reason) in
+            [(far, None, Reason::MachineAhead(Slot(far))), (3, Some(7), Reason::OtherOrigin)]
+        {
+            (*knobs.disk.lock().unwrap(), *knobs.origin.lock().unwrap()) = (Some([slot, 666]), origin);
+            all.start(2);
+            assert_eq!((all.await_end(2).reason(), knobs.calls("restore")), (Some(reason), 0));
+            fs::remove_dir_all(all.cluster.data(2)).unwrap();
+            all.recover(2);
+        }
     }
 }
 
@@ -102,9 +126,19 @@ fn a_database_of_another_origin_is_refused_and_the_right_one_is_accepted_again()
         let own = all.knobs[&2].origin.lock().unwrap().replace(7);
         all.start(2);
         assert_eq!(all.await_end(2).reason(), Some(Reason::OtherOrigin));
-        *all.knobs[&2].origin.lock().unwrap() = own;
+        *all.knobs[&2].origin.lock().unwrap() = None;
         all.start(2);
-        all.assert_like_the_first(2);
+        assert_eq!(all.await_end(2).reason(), Some(Reason::NoOrigin));
+        // The program is rolled forward, back on the operator's word, and forward again.
+        for origin in [own, None, own] {
+            *all.knobs[&2].origin.lock().unwrap() = origin;
+            if origin.is_none() {
+                data::resolve(&all.cluster.config(2), ServerId(2)).unwrap();
+            }
+            all.start(2);
+            all.assert_like_the_first(2);
+            all.stop(2).unwrap();
+        }
         assert_eq!(all.knobs[&2].calls("restore"), 0);
     }
 }
@@ -123,23 +157,6 @@ fn a_halted_copy_serves_again_only_with_a_peers_state() {
         assert!(matches!(all.await_end(2), Stopped::Diverged(_)));
         all.knobs[&2].error.store(0, SeqCst);
         all.start(2);
-        all.assert_like_the_first(2);
-    }
-}
-
-#[needs::long]
-#[test]
-fn two_copies_that_differ_keep_their_logs_until_the_third_decides() {
-    for groups in [1, 2] {
-        let mut all = Counters::two_of_three(groups, None, 200);
-        all.knobs[&1].error.store(1_000_000, SeqCst);
-        all.add(0, 70);
-        wait_until("both raise an alarm", || (0..2).all(|id| all.knobs[&id].was_told("differ")));
-        all.add(0, 600);
-        let read = all.nodes[&0].read("");
-        all.start(2);
-        assert!(matches!(all.await_end(1), Stopped::Diverged(_)));
-        assert_eq!(read.wait().unwrap(), b"670 by 0");
         all.assert_like_the_first(2);
     }
 }

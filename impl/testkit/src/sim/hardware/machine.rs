@@ -45,7 +45,9 @@ pub struct Machine {
     /// Whether its disk is of an earlier cluster.
     pub(crate) is_left_over: bool,
     /// Whether it has a fault that never ends, so that the fault budget does not count on it.
-    pub(crate) is_faulty: bool,
+    pub is_faulty: bool,
+    /// Whether its state machine is wrong, until it has halted for that.
+    pub may_diverge: bool,
     /// Whether it went down with damaged snapshots. Only its next start finds out which votes are lost with them.
     pub(crate) may_lack_snapshots: bool,
     /// In how many groups it must be able to vote before the fault budget counts on it: all that one answer needs.
@@ -93,6 +95,7 @@ impl Machine {
             is_rolled_back: false,
             is_left_over: false,
             is_faulty: false,
+            may_diverge: false,
             may_lack_snapshots: false,
             needed_groups: 1,
             busy_until: 0,

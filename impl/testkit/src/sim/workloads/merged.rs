@@ -50,7 +50,7 @@ pub struct Merged {
     /// The servers from this one on execute.
     pub first_executor: usize,
     /// The executor that cannot keep up.
-    slow: Option<usize>,
+    pub slow: Option<usize>,
     members: Members,
     policy: SnapshotPolicy,
     processes: Vec<Option<Process>>,
@@ -187,6 +187,7 @@ impl Workload for Merged {
     fn end_step(&mut self, server: usize, process: &mut SimServer) {
         self.members.follow(server, process, &mut self.rng, self.now);
         let Some(beside) = &mut self.processes[server] else { return };
+        let mistake = &self.application.traffic.subject.mistake;
         match (
             beside.tend(process, self.slow == Some(server), &mut self.rng, self.now),
             &self.application.bug,
@@ -194,6 +195,7 @@ impl Workload for Merged {
             // The power has failed, which the world sees for itself.
             (Ok(()) | Err(Stopped::Disk(_)), _) => {}
             (Err(Stopped::Diverged(_)), Some(bug)) if bug.at.get() == Some(server) => bug.is_found.set(true),
+            (Err(Stopped::Diverged(_)), _) if mistake.is_of(server) => mistake.has_halted.set(true),
             (Err(error), _) => self.judge.complain(|| format!("server {server} stopped: {error}")),
         }
         self.check_trimming(server);

@@ -11,6 +11,7 @@ use leasehold_engine::state_machine::{AppliedLog, Frozen, Loader, NotASnapshot, 
 use spec::{LocalTime, ServerId, Slot};
 
 use super::burden::Burden;
+use super::mistake::Mistake;
 use super::subject::Instance;
 use crate::sim::checks::order::{BYTES_MAX, Blame, History, Id};
 use crate::sim::checks::symptom::Symptom;
@@ -44,6 +45,7 @@ pub struct Replica {
     /// Snapshots take simulated time, as if the state were large.
     cost: StateCost,
     burden: Burden,
+    mistake: Rc<Mistake>,
     remains: Remains,
     /// Whether the server has accepted the machine's own disk, and so must not take it back to an older state.
     is_accepted: bool,
@@ -62,11 +64,22 @@ impl Replica {
         history: Rc<RefCell<History>>,
         cost: StateCost,
         burden: Burden,
+        mistake: Rc<Mistake>,
     ) -> Self {
-        let mut replica =
-            Self { server, instance: None, position: 0, history, cost, burden, remains, is_accepted: false };
+        let mut replica = Self {
+            server,
+            instance: None,
+            position: 0,
+            history,
+            cost,
+            burden,
+            mistake,
+            remains,
+            is_accepted: false,
+        };
         replica.instance = replica.checked(instance);
         let (version, applied) = (replica.version(), replica.applied().unwrap_or_default());
+        replica.mistake.on_start(server, applied);
         replica.position = replica.history.borrow_mut().started(server, version, applied);
         if replica.applied().is_some() {
             replica.take_snapshot(); // Its disk must hold just the updates that it names.
@@ -92,7 +105,7 @@ impl Replica {
     fn take_snapshot(&self) -> Option<Vec<u8>> {
         let snapshot = self.read(Instance::snapshot)??;
         self.history.borrow_mut().snapshot_taken(self.server, self.position, &snapshot);
-        Some(wrap(self.position as u64, &snapshot))
+        Some(self.mistake.mark(self.server, None, wrap(self.position as u64, &snapshot)))
     }
 
     fn replace_state(&mut self, wrapped: &[u8]) -> Result<(), NotASnapshot> {
@@ -101,6 +114,12 @@ impl Replica {
             let complaint =
                 format!("server {} restores a snapshot that is older than its machine's disk", self.server);
             self.history.borrow_mut().complain(Blame::Leasehold, complaint);
+        }
+        if self.mistake.on_restore(self.server, wrapped) {
+            self.history.borrow_mut().complain(
+                Blame::Leasehold,
+                format!("server {} restores the wrong copy's snapshot", self.server),
+            );
         }
         self.position = usize::try_from(position).map_err(|_| not_wrapped())?;
         self.history.borrow_mut().snapshot_given(self.server, self.position, snapshot);
@@ -121,7 +140,7 @@ impl Replica {
         let answer = self.read(|instance| ask(instance, query))??;
         let Some(id) = id else { return Some(answer) };
         self.history.borrow_mut().answered(self.position, id, &answer);
-        Some(self.burden.pad(id, answer))
+        Some(self.mistake.mark(self.server, None, self.burden.pad(id, answer)))
     }
 }
 
@@ -141,7 +160,8 @@ impl StateMachine for Replica {
             self.take_snapshot();
         }
         self.cost.charge(self.burden.time(self.server, id));
-        self.burden.pad(id, result)
+        self.mistake.on_update(self.server, slot);
+        self.mistake.mark(self.server, None, self.burden.pad(id, result))
     }
 
     fn version(&self) -> u32 {
@@ -164,7 +184,7 @@ impl StateMachine for Replica {
     fn recall(&self, slot: Slot) -> Option<Vec<u8>> {
         let result = self.read(|it| it.read("recall", |machine| machine.recall(slot)))??;
         let id = self.history.borrow_mut().recalled(self.server, slot, &result)?;
-        Some(self.burden.pad(id, result))
+        Some(self.mistake.mark(self.server, Some(slot), self.burden.pad(id, result)))
     }
 
     fn query(&self, wrapped: &[u8]) -> Vec<u8> {

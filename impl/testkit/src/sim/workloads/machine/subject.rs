@@ -7,6 +7,7 @@ use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::{Frozen, StateMachine};
 use spec::Slot;
 
+use super::mistake::Mistake;
 use super::panics::catch;
 use crate::sim::checks::order::BYTES_MAX;
 use crate::sim::checks::symptom::Symptom;
@@ -40,6 +41,7 @@ pub struct Subject {
     pub queries: Generator,
     pub invariants: Vec<Invariant>,
     pub tries_malformed: bool,
+    pub mistake: Rc<Mistake>,
 }
 
 impl Subject {
@@ -55,6 +57,7 @@ impl Subject {
             queries: Box::new(|_| Vec::new()),
             invariants: Vec::new(),
             tries_malformed: true,
+            mistake: Rc::default(),
         }
     }
 

@@ -27,7 +27,7 @@ const UPGRADED_PERCENT: u64 = 60;
 const DISK_LOST_PERCENT: u64 = 15;
 
 pub struct Traffic {
-    subject: Rc<Subject>,
+    pub(crate) subject: Rc<Subject>,
     pub(crate) history: Rc<RefCell<History>>,
     seed: u64,
     /// The only updates that are proposed, while a failure is shrunk.
@@ -44,6 +44,7 @@ pub struct Traffic {
 pub struct Ticket {
     id: Id,
     told: usize,
+    was_mistake_known: bool,
 }
 
 impl Traffic {
@@ -76,7 +77,8 @@ impl Traffic {
         }
         let (update, _) = self.update(Caller::Client(u8::MAX), &mut Rng::seeded(0), None)?;
         let (fresh, history) = ((Instance::new(&self.subject), Remains::default()), Rc::clone(&self.history));
-        let mut earlier = Replica::new(0, fresh, history, StateCost::default(), Burden::default());
+        let mut earlier =
+            Replica::new(0, fresh, history, StateCost::default(), Burden::default(), Rc::default());
         earlier.apply(Slot(1), &update);
         self.history.borrow_mut().told = 1;
         restored_slot(Slot(1)).zip(earlier.snapshot())
@@ -98,7 +100,10 @@ impl Traffic {
             Rng::seeded(Rng::seeded(self.seed).next_u64() ^ Rng::seeded(id).next_u64().rotate_left(1));
         let mut history = self.history.borrow_mut();
         let drawn = draw(&self.subject, &mut rng).map_err(|it| history.complain(Blame::Setup, it)).ok()?;
-        Some((drawn, Ticket { id, told: history.told }))
+        Some((
+            drawn,
+            Ticket { id, told: history.told, was_mistake_known: self.subject.mistake.is_known.get() },
+        ))
     }
 }
 
@@ -121,6 +126,7 @@ impl Application for Traffic {
             Rc::clone(&self.history),
             cost.clone(),
             self.burden,
+            Rc::clone(&self.subject.mistake),
         ))
     }
 
@@ -140,10 +146,14 @@ impl Application for Traffic {
         Some((wrap(ticket.id, &query), ticket))
     }
 
-    fn ended(&mut self, Ticket { id, told }: Ticket, answer: Answer<'_>) {
+    fn ended(&mut self, Ticket { id, told, was_mistake_known }: Ticket, answer: Answer<'_>) {
         let (Answer::Applied { result: output, .. } | Answer::Value(output)) = answer else { return };
         let mut history = self.history.borrow_mut();
-        match (answer, self.burden.strip(id, output)) {
+        let corrected = self.subject.mistake.corrected(output);
+        if corrected.is_some() && was_mistake_known {
+            history.complain(Blame::Leasehold, "a wrong copy has answered after it knew of a dispute".into());
+        }
+        match (answer, self.burden.strip(id, corrected.unwrap_or(output))) {
             (_, None) => history.complain(Blame::Leasehold, "a long answer has not arrived whole".into()),
             (Answer::Applied { slot, .. }, Some(result)) => history.acknowledged(id, told, slot, result),
             (_, Some(answer)) => history.read(id, told, answer),

@@ -1,0 +1,134 @@
+//! Real nodes whose copies differ, or that execute a slow read: with one group, and behind two that are merged.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering::SeqCst;
+
+use leasehold::server::Stopped;
+use leasehold::{backup, merged};
+
+use super::trust::{EMPTY, RARELY};
+use super::{Counter, Counters};
+use crate::support::{Cluster, Ran, Run, TIMEOUT, leasehold, wait_for, wait_until};
+
+impl Counters {
+    /// Server 1 miscounts, and servers 0 and 1 notice.
+    fn begin_dispute(&self) {
+        self.add(1, 1);
+        self.knobs[&1].error.store(1_000_000, SeqCst);
+        let has_applied = |count| (0..2).all(|id| self.knobs[&id].calls("apply") >= count);
+        let is_disputed = || (0..2).all(|id| self.knobs[&id].was_told("differ"));
+        for count in 2..=self.updates() {
+            let _pending = self.nodes[&0].propose("");
+            wait_until("both have applied it", || has_applied(count));
+        }
+        wait_until("both raise an alarm", is_disputed);
+    }
+
+    /// How many updates that takes. A group compares every 64 slots.
+    fn updates(&self) -> u64 {
+        if self.cluster.config(0).groups == 1 { 70 } else { 2 }
+    }
+
+    fn assert_reads_right(&self, id: u8) {
+        let value = wait_for("an answer", || self.nodes[&id].read("").wait().ok());
+        assert_eq!(String::from_utf8(value).unwrap(), format!("{} by 0", self.updates()));
+    }
+
+    fn resolve(&self, id: u8, trusted: &str) -> Ran {
+        leasehold(["resolve", "--trust", trusted, "--config"]).arg(self.cluster.config_path(id)).run()
+    }
+}
+
+#[needs::long]
+#[test]
+fn two_copies_in_a_dispute_answer_nothing_and_keep_their_logs_until_the_third_decides() {
+    for (groups, disk) in [(1, None), (1, EMPTY), (2, None), (2, EMPTY)] {
+        let mut all = Counters::two_of_three(groups, disk, 200);
+        all.begin_dispute();
+        all.nodes.clear();
+        all.knobs[&1].error.store(if disk.is_none() { 1_000_000 } else { 0 }, SeqCst);
+        (0..2).for_each(|id| all.start(id));
+        let reads = [0, 1].map(|id| all.nodes[&id].read(""));
+        wait_until("status names it", || {
+            all.cluster.run("status --timeout-ms 200").said().contains("no trusted copy")
+        });
+        all.start(2);
+        let right = format!("{} by 0", all.updates()).into_bytes();
+        let [of_right, of_wrong] = reads.map(|it| it.wait().ok());
+        assert!(of_wrong.is_none_or(|it| it == right) && of_right == Some(right));
+        assert!(matches!(all.await_end(1), Stopped::Diverged(_)));
+        all.assert_like_the_first(2);
+    }
+}
+
+#[needs::long]
+#[test]
+fn status_names_a_dispute_and_resolve_ends_it_without_a_third_server() {
+    for groups in [1, 2] {
+        let mut all = Counters::two_of_three(groups, EMPTY, RARELY);
+        all.begin_dispute();
+        let line = "group 0: server 0 is in a dispute with server 1";
+        wait_until("status names it", || all.cluster.run("status --timeout-ms 200").said().contains(line));
+        assert!(!all.resolve(0, "0").is_success(), "the server runs");
+        all.nodes.clear();
+        all.resolve(0, "9").assert_says(2, &["Nothing was changed"]);
+        for (id, says) in [(0, "keeps its state"), (1, "discards"), (2, "Nothing was changed")] {
+            all.resolve(id, "0").assert_says(0, &[says]);
+        }
+        (0..2).for_each(|id| all.start(id));
+        all.assert_reads_right(1);
+        wait_until("the wrong database is replaced", || all.knobs[&1].calls("restore") > 0);
+        all.assert_like_the_first(1);
+    }
+}
+
+#[needs::long]
+#[test]
+fn a_dead_server_is_replaced_in_a_dispute_and_the_new_one_decides() {
+    for groups in [1, 2] {
+        let mut all = Counters::stopped(Cluster::of(3).spares(1).groups(groups).prepare(), 4, None);
+        for id in [0, 1, 3] {
+            all.cluster.tell_of_all(id);
+            all.start(id);
+        }
+        all.cluster.tell_client_of(&[0, 1, 2, 3].map(|id| all.cluster.address(id)));
+        all.begin_dispute();
+        all.cluster.assert_says("members replace 2 3", 0, &[]);
+        assert!(matches!(all.await_end(1), Stopped::Diverged(_)));
+        all.assert_reads_right(0);
+    }
+}
+
+#[test]
+fn neither_salvage_nor_recover_forgets_a_dispute() {
+    let mut all = Counters::two_of_three(1, EMPTY, 40);
+    all.begin_dispute();
+    all.nodes.clear();
+    let (scratch, file) = (Arc::default(), all.cluster.directory().join("salvaged"));
+    let salvaged = backup::salvage(&[all.cluster.data(1)], |_| Counter([0; 2], Arc::clone(&scratch)), file);
+    assert!(all.knobs[&1].calls("snapshot") > 0 && scratch.calls("restore") == 0, "{salvaged:?}");
+    all.recover(1);
+    all.resolve(1, "0").assert_says(0, &["discards"]);
+}
+
+#[needs::long]
+#[test]
+fn a_slow_read_of_a_client_runs_at_one_server_while_the_others_go_on() {
+    for groups in [1, 2] {
+        let mut all = Counters::two_of_three(groups, None, RARELY);
+        all.start(2);
+        (0..3).for_each(|id| all.add(id, 1));
+        all.knobs.values().for_each(|it| it.hang_in("query"));
+        let client = all.cluster.client().with_timeout(TIMEOUT);
+        let read = std::thread::spawn(move || match groups {
+            1 => client.read("count").wait().unwrap(),
+            _ => merged::Client::over(&client).unwrap().read("count").wait().unwrap(),
+        });
+        let busy = wait_for("a query", || (0..3).find(|id| all.knobs[id].calls("query") > 0));
+        all.nodes[&((busy + 1) % 3)].read("").wait().unwrap();
+        std::thread::sleep(std::time::Duration::from_secs(1)); // The client asks all servers meanwhile.
+        let queries: u64 = all.knobs.values().map(|it| it.calls("query")).sum();
+        all.knobs.values().for_each(|it| it.hang_in(""));
+        assert_eq!((queries, read.join().unwrap()), (1, b"3 by 0".into()));
+    }
+}
