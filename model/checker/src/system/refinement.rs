@@ -75,8 +75,9 @@ pub fn recovery_file() -> &'static machine::ast::Machine {
 }
 
 pub(crate) fn named(name: &str) -> machine::ast::Machine {
-    let machines = machine::machines().expect("the files are well-formed");
-    machines.into_iter().find(|machine| machine.name == name).expect("it is one")
+    let path = format!("spec/proof/{name}.machine");
+    let (file, text) = machine::SOURCES.iter().find(|(file, _)| *file == path).expect("it is one");
+    machine::read::read(file, text).expect("the files are well-formed")
 }
 
 /// The actions that the handlers can take: those of the first machine, then those that the machine for lost disks adds.
@@ -94,6 +95,8 @@ pub type Verdict = Result<(), Refused>;
 /// The refinement checker for one scope.
 pub struct Machine {
     clocks: Option<Clocks>,
+    /// The longest lease term, before a restart or after one.
+    term_max: u8,
     sessions: u64,
     flush: bool,
     highest_slot: u64,
@@ -121,6 +124,13 @@ impl Machine {
     pub fn new(scope: &Scope) -> Self {
         Self {
             clocks: scope.lease,
+            term_max: scope
+                .lease
+                .iter()
+                .chain(&scope.restart_lease)
+                .map(|it| it.lease_term)
+                .max()
+                .unwrap_or(0),
             sessions: scope.sessions(),
             flush: scope.flush,
             highest_slot: scope.highest_slot(),
