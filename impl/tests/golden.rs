@@ -24,6 +24,7 @@ use leasehold::wire::{
 use leasehold_engine::internal::{AddedMessage, PeerMessage, SyncTimes};
 use leasehold_transport::datagram::{DATAGRAM_BYTES_MIN, Packer, Unpacker};
 use leasehold_transport::{Origin, Sender, decode};
+use spec::internal::fencing::{LogReport, Mark};
 use spec::shard::{Move, TransactionId};
 use spec::{
     Command, Config, DiskLoss, Durable, Effects, Epoch, LocalTime, Membership, Message, Paxos, Record,
@@ -690,11 +691,36 @@ fn messages_of_old_are_understood() {
 }
 
 #[test]
+fn the_report_on_two_logs_keeps_its_bytes() {
+    let message = AddedMessage::LogReport(LogReport {
+        extent: LogExtent { start: 3, began: 4, durable: 5 },
+        writer: Some(6),
+        expected: Mark { incarnation: 7, record: 8, writer: Some(9) },
+        confirmed: Mark { incarnation: 10, record: 11, writer: None },
+    });
+    let bytes = postcard::to_allocvec(&message.body()).unwrap();
+    assert_eq!(bytes, [125, 2, 3, 4, 5, 1, 6, 7, 8, 1, 9, 10, 11, 0]);
+    assert_eq!(AddedMessage::decode(&bytes), Some(message));
+}
+
+#[test]
 fn the_report_of_a_slow_sync_keeps_its_bytes() {
     let message = AddedMessage::SlowSync(SyncTimes { sync: Span(300), idle_for: Span(2) });
     let bytes = postcard::to_allocvec(&message.body()).unwrap();
     assert_eq!(bytes, b"\x7d\x01\xd8\x04\x04");
     assert_eq!(AddedMessage::decode(&bytes), Some(message));
+}
+
+#[test]
+fn a_doubt_and_the_notice_of_a_slow_read_keep_their_bytes() {
+    let doubt =
+        spec::internal::handover::Doubt { disputers: [ServerId(1)].into_iter().collect(), slot: Slot(64) };
+    for (message, bytes) in
+        [(AddedMessage::Doubt(doubt), &[125, 3, 2, 64][..]), (AddedMessage::SlowRead(9), &[125, 4, 9])]
+    {
+        assert_eq!(postcard::to_allocvec(&message.body()).unwrap(), bytes);
+        assert_eq!(AddedMessage::decode(bytes), Some(message));
+    }
 }
 
 #[test]

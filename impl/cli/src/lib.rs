@@ -8,6 +8,7 @@ use std::io::{self, Write};
 use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use leasehold_engine::internal::write_last_line;
 use leasehold_node::exit::{Exit, Failure};
 
 pub use crate::cmd::signals::respect_nohup;
@@ -67,6 +68,8 @@ enum Command {
     Keygen(cmd::keygen::Arguments),
     /// Recover a server that lost its disk from the other servers
     Recover(cmd::recover::Arguments),
+    /// End a dispute between servers whose results differ
+    Resolve(cmd::resolve::Arguments),
     /// Export the surviving data of a cluster that has permanently lost its majority
     Refound(cmd::refound::Arguments),
     /// Inspect a data directory for damage, and suggest what to do
@@ -91,6 +94,7 @@ pub fn run(name: &'static str) -> ExitCode {
     let definition = || Cli::command().name(name).mut_subcommands(with_options_anywhere);
     let matches = cmd::variables::choose(definition()).get_matches();
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.format(&mut definition()).exit());
+    let is_server = matches!(cli.command, Command::Node(_));
     let ended = match cli.command {
         Command::Demo(arguments) => cmd::demo::run(&arguments),
         Command::Init(arguments) => cmd::init::run(&arguments),
@@ -105,6 +109,7 @@ pub fn run(name: &'static str) -> ExitCode {
         Command::Bench(arguments) => cmd::bench::run(&arguments),
         Command::Keygen(arguments) => cmd::keygen::run(&arguments),
         Command::Recover(arguments) => cmd::recover::run(&arguments),
+        Command::Resolve(arguments) => cmd::resolve::run(&arguments),
         Command::Refound(arguments) => cmd::refound::run(&arguments),
         Command::Doctor(arguments) => cmd::doctor::run(&arguments),
         Command::Verify(arguments) => cmd::verify::run(&arguments),
@@ -118,7 +123,10 @@ pub fn run(name: &'static str) -> ExitCode {
         Err(Failure { exit, message }) => {
             let kind = if exit == Exit::Interrupted { "interrupted" } else { "error" };
             // If nobody can be told, the exit code still says it.
-            let _ = writeln!(io::stderr(), "{kind}: {message}");
+            match is_server {
+                true => write_last_line(&format!("{kind}: {message}")),
+                false => _ = writeln!(io::stderr(), "{kind}: {message}"),
+            }
             exit.into()
         }
     }

@@ -1,8 +1,10 @@
 //! `leasehold status`: the health of the cluster and the status of each server and each group.
 
+mod doubts;
 mod group;
 mod paths;
 
+use std::collections::BTreeSet;
 use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::sync::mpsc::RecvTimeoutError;
 use std::time::Duration;
@@ -114,7 +116,7 @@ impl Look {
         let mut destination = destination.clone();
         let in_file = is_in_order.then_some(destination.servers.len());
         let (heard, statuses, blocked, groups, paths, send_error) = loop {
-            let Heard { answers: heard, mut paths, send_error, .. } =
+            let Heard { answers: heard, mut paths, doubts, send_error, .. } =
                 poll_paths(&destination, GROUP, timeout).map_err(Failure::runtime)?;
             let statuses: Vec<_> = heard.iter().filter_map(|(_, status)| status.clone()).collect();
             // Further polls need not wait again for those that are down. Host names must keep their places, beside their keys.
@@ -133,7 +135,7 @@ impl Look {
             };
             paths.incoming.retain(|path| among.contains(path.from) && among.contains(path.to));
             let paths = paths::confirmed(paths, among, &up, timeout)?;
-            let groups = Poll {
+            let mut groups = Poll {
                 paths: &paths,
                 destination: &up,
                 asked: heard.len(),
@@ -147,7 +149,9 @@ impl Look {
                 members.add_to(&mut destination.servers, &mut destination.credentials);
             }
             if destination.servers.len() == heard.len() {
-                break (heard, statuses, group::blocked(&groups, &up, timeout)?, groups, paths, send_error);
+                let mut blocked = group::blocked(&groups, &up, timeout)?;
+                blocked.extend(doubts::note(&doubts, &mut groups));
+                break (heard, statuses, blocked, groups, paths, send_error);
             }
         };
         let verdict = Verdict::of_groups(groups.iter().map(|group| (group.id, group.verdict)));
@@ -159,7 +163,16 @@ impl Look {
                  add them to `servers` and `server_keys` there, and restart it"
             )
         });
-        let warnings = cut_off.chain(send_error).chain(blocked).chain(ids).chain(numbers).collect();
+        let mut missed: BTreeSet<_> = groups.iter().flat_map(|group| group.missed_members(&paths)).collect();
+        missed.retain(|&(old, _)| groups.first().is_none_or(|first| !first.cut_off.contains(old)));
+        let missed = missed.into_iter().map(|(old, new)| {
+            format!(
+                "server {old} has missed that server {new} became a member, and does not reach it. Unless the file of server {old} lists \
+                 server {new}, add it to `servers` and `server_keys` there, and restart server {old}"
+            )
+        });
+        let warnings =
+            cut_off.chain(missed).chain(send_error).chain(blocked).chain(ids).chain(numbers).collect();
         // A group that nobody answers for may have any server.
         let are_known = !groups.is_empty() && groups.iter().all(|group| group.membership().is_some());
         let servers = (0..).zip(heard).map(|(place, (address, status))| {
