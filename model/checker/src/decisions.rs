@@ -1,17 +1,18 @@
 //! Models of the small handlers in `spec::internal`, each of which runs that very code. `cluster` samples runs of several handlers
-//! beside real replicas. stateright's checker exhausts the others.
+//! beside real replicas, and `patience` tries one timing of each setting. stateright's checker exhausts the others.
 //!
 //! A variant withholds a fact from the handler, or ignores what it says. Most are mistakes that a release has made.
 
 mod applying;
 mod cluster;
+mod exhaust;
 mod patience;
 mod reads;
 mod salvage;
 mod versions;
 mod world;
 
-pub use world::{Decision, Explored, Mistake, Run};
+pub use world::{Decision, Explored, Mistake, Run, Task};
 
 /// All of the models.
 // A constant would have the searches compiled in the crate that uses it, which is not optimised.

@@ -1,13 +1,17 @@
 //! `model decisions`: explores the handlers that decide which state is right, and tries their variants. `check` does the former too.
 
 use std::fmt::Write;
-use std::thread;
+use std::sync::atomic::AtomicBool;
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use model::exit::{Exit, Failure};
+use model::proof::prove::parallel;
+use model::search::Request;
+use model::search::engine::Limits;
 use model::tell::report::grouped;
-use model_checker::internal::{DECISIONS, Decision, Explored, Mistake, Run};
+use model::variants::Variant;
+use model_checker::internal::{DECISIONS, Decision, Explored, Mistake, Run, Task};
 use serde_json::{Value, json};
 
 use super::print;
@@ -27,14 +31,22 @@ fn variants() -> impl Iterator<Item = (Decision, Mistake)> {
     DECISIONS.into_iter().flat_map(|decision| decision.mistakes.iter().map(move |&it| (decision, it)))
 }
 
+fn explore_with(decision: Decision, mistake: Mistake) -> Explored {
+    (decision.explore)(Task { mistake: Some(mistake), limits: None })
+}
+
 /// The searches of some models.
 pub(super) struct Verdicts(Vec<(Decision, Explored)>);
 
 impl Verdicts {
-    /// Explores all models without a mistake.
-    pub(super) fn explore() -> Self {
-        let searches = DECISIONS.map(|it| thread::spawn(move || (it, (it.explore)(None))));
-        Self(searches.map(|it| it.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))).into())
+    /// Explores all models without a mistake, within the limits of a request.
+    pub(super) fn explore(request: &Request, stop: &AtomicBool) -> Self {
+        let threads = request.threads.clamp(1, DECISIONS.len());
+        let memory_bytes = request.memory_bytes.map(|bytes| bytes / threads);
+        let limits = Limits { threads: 1, memory_bytes, deadline: request.deadline, stop, until_broken: 0 };
+        Self(parallel(&DECISIONS, threads, |&it| {
+            (it, (it.explore)(Task { mistake: None, limits: Some(&limits) }))
+        }))
     }
 
     pub(super) fn exit(&self) -> Exit {
@@ -42,26 +54,40 @@ impl Verdicts {
             Exit::Violated
         } else if self.0.iter().any(|(_, it)| !it.unreached.is_empty()) {
             Exit::NotReached
+        } else if self.0.iter().any(|(_, it)| it.incomplete.is_some()) {
+            Exit::Incomplete
         } else {
             Exit::Done
         }
     }
 
-    /// The verdict of a check that has passed.
+    /// The verdict on the models that were exhausted, in a check that has passed.
     pub(super) fn summary(&self) -> String {
-        let models = self.0.iter().filter(|(_, it)| it.sampled == 0).count();
-        let sum = |of: fn(&Explored) -> usize| grouped(self.0.iter().map(|(_, it)| of(it)).sum());
-        let (states, sampled) = (sum(|it| it.states), sum(|it| it.sampled));
+        let exhausted = || self.0.iter().filter(|(_, it)| it.sampled == 0);
         format!(
-            "Decisions:  the small handlers kept their claims in {sampled} sampled runs beside\n            \
-             real replicas, and in all {states} states of {models} small models.\n"
+            "Data:       {} small models of how servers apply, read and salvage their data\n            \
+             hold in all {} states that stateright's checker reached.\n",
+            exhausted().count(),
+            grouped(exhausted().map(|(_, it)| it.states).sum()),
         )
+    }
+
+    /// A phrase for each kind of sample, with its count.
+    pub(super) fn samples(&self) -> Vec<String> {
+        let sampled: Vec<_> = self.0.iter().map(|(_, it)| it).filter(|it| it.sampled > 0).collect();
+        let kinds = sampled.chunk_by(|one, other| one.samples == other.samples);
+        kinds
+            .map(|kind| format!("{} {}", grouped(kind.iter().map(|it| it.sampled).sum()), kind[0].samples))
+            .collect()
     }
 
     /// What has gone wrong, step by step.
     pub(super) fn failures(&self) -> String {
         let mut text = String::new();
-        for (Decision { name, handler, claim, .. }, Explored { run, unreached, .. }) in &self.0 {
+        for (Decision { name, handler, claim, .. }, Explored { run, unreached, incomplete, .. }) in &self.0 {
+            incomplete.iter().for_each(|why| {
+                _ = writeln!(text, "INCOMPLETE: the model '{name}' was stopped, because {why}.")
+            });
             unreached
                 .iter()
                 .for_each(|probe| _ = writeln!(text, "The model '{name}' never reaches this: {probe}."));
@@ -77,13 +103,13 @@ impl Verdicts {
     }
 
     pub(super) fn json(&self) -> Value {
-        let of = |(Decision { name, claim, .. }, Explored { states, sampled, run, unreached }): &(
-            Decision,
-            Explored,
-        )| {
+        let of = |(
+            Decision { name, claim, .. },
+            Explored { states, sampled, run, unreached, incomplete, .. },
+        ): &(Decision, Explored)| {
             let run =
                 run.as_ref().map(|it| json!({"setting": it.setting, "steps": it.steps, "why": it.fault}));
-            json!({"name": name, "claim": claim, "states": states, "sampled_runs": sampled, "counterexample": run, "unreached": unreached})
+            json!({"name": name, "claim": claim, "states": states, "sampled_runs": sampled, "counterexample": run, "unreached": unreached, "incomplete": incomplete})
         };
         self.0.iter().map(of).collect()
     }
@@ -93,16 +119,18 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     if let Some((decision, mistake)) =
         variants().find(|(_, it)| Some(it.name) == arguments.variant.as_deref())
     {
-        let verdicts = Verdicts(vec![(decision, (decision.explore)(Some(mistake)))]);
+        let verdicts = Verdicts(vec![(decision, explore_with(decision, mistake))]);
         print(&match arguments.json {
             true => format!("{}\n", json!({"variant": mistake.name, "decisions": verdicts.json()})),
             false => format!("Here {}.\n\n{}", mistake.instead, verdicts.failures()),
         })?;
         return Ok(if verdicts.exit() == Exit::Violated { Exit::Violated } else { Exit::Survived });
     }
-    let verdicts = Verdicts::explore();
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    let verdicts =
+        Verdicts::explore(&Request::new(Vec::new(), Variant::Correct, cores), &AtomicBool::new(false));
     let tried: Vec<_> =
-        variants().map(|(of, it)| (it, (of.explore)(Some(it)).run.map(|run| run.steps.len()))).collect();
+        variants().map(|(of, it)| (it, explore_with(of, it).run.map(|run| run.steps.len()))).collect();
     let exit = match verdicts.exit() {
         Exit::Done if tried.iter().any(|(_, steps)| steps.is_none()) => Exit::Survived,
         exit => exit,

@@ -10,7 +10,8 @@ use spec::Slot;
 use spec::internal::apply::{Answer, Applier, Directory, MadeBy, Opened, Step, Take, Trim, Trust};
 use spec::internal::copies::Halt;
 
-use super::world::{Decision, Mistake, Probe, Variant, World, explore, require};
+use super::exhaust::explore;
+use super::world::{Decision, Mistake, Probe, Variant, World, require};
 
 pub(super) const DECISION: Decision = Decision {
     name: "applying",
@@ -294,12 +295,10 @@ impl World for State {
     type Action = Action;
 
     const PROBES: &'static [Probe<Self>] = &[
-        ("a database is recalled", |_, it| {
-            it.process.is_some_and(|it| it.kept == Some(it.applier.on_disk()))
-        }),
-        ("a database waits to be replaced", |_, it| it.process.is_some_and(|it| it.applier.lacks_state())),
-        ("a wrong snapshot is on disk", |_, it| it.snapshot.is_some_and(|it| !it.content.is_right)),
-        ("a stream is trimmed", |_, it| it.trim.offset() > it.base),
+        ("a database is recalled", |it| it.process.is_some_and(|it| it.kept == Some(it.applier.on_disk()))),
+        ("a database waits to be replaced", |it| it.process.is_some_and(|it| it.applier.lacks_state())),
+        ("a wrong snapshot is on disk", |it| it.snapshot.is_some_and(|it| !it.content.is_right)),
+        ("a stream is trimmed", |it| it.trim.offset() > it.base),
     ];
 
     fn initial(_: Variant) -> Vec<Self> {

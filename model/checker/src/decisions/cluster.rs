@@ -22,7 +22,8 @@ mod surroundings;
 
 use spec::ServerId;
 
-use super::world::{Decision, Explored, Mistake, Run, Variant};
+use super::world::{Decision, Explored, Mistake, Run, Task, Variant};
+use crate::step::calls::guarded_in;
 use clients::Clients;
 pub(super) use identity::{FENCING, LINEAGE};
 use server::Server;
@@ -43,7 +44,7 @@ pub(super) const DECISION: Decision = Decision {
         NO_PROBE,
         SLOW_READ_REPEATED,
     ],
-    explore: |mistake| sample(mistake, RUNS, &oracle::PROBES, Cluster::run),
+    explore: |task| sample(task, RUNS, &oracle::PROBES, Cluster::run),
 };
 
 const HEIR_IS_WITNESS: Mistake = Mistake {
@@ -77,19 +78,29 @@ const RUNS: usize = 2_000;
 /// The term of a lease, in ticks. All other times follow from it.
 const TERM: i64 = 24;
 
-fn sample(mistake: Option<Mistake>, runs: usize, probes: &[&'static str], run: fn(&mut Cluster)) -> Explored {
+fn sample(task: Task<'_>, runs: usize, probes: &[&'static str], run: fn(&mut Cluster)) -> Explored {
     let mut unreached = probes.to_vec();
+    let after = |sampled: usize| Explored {
+        sampled,
+        samples: "runs with wrong, hung, rolled-back or foreign servers",
+        ..Explored::default()
+    };
     for seed in 0..runs {
-        let mut cluster = Cluster::new(seed as u64, Variant(mistake));
-        run(&mut cluster);
+        if let Some(reason) = task.must_end(0) {
+            return Explored { incomplete: Some(reason), ..after(seed) };
+        }
+        let mut cluster = Cluster::new(seed as u64, task.variant());
+        if let Err(panic) = guarded_in("a sampled run of spec/src/internal", || run(&mut cluster)) {
+            cluster.around.oracle.fail(Run::fault_of(&panic));
+        }
         let Surroundings { setting, oracle, .. } = cluster.around;
         unreached.retain(|probe| !oracle.reached.contains(probe));
         if let Some((fault, steps)) = oracle.violation {
             let run = Some(Run { setting: format!("Sampled run {seed}. {setting}"), steps, fault });
-            return Explored { states: 0, sampled: seed + 1, run, unreached: Vec::new() };
+            return Explored { run, ..after(seed + 1) };
         }
     }
-    Explored { states: 0, sampled: runs, run: None, unreached }
+    Explored { unreached, ..after(runs) }
 }
 
 struct Cluster {

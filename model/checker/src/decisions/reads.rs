@@ -6,7 +6,8 @@ use std::fmt::{self, Display, Formatter};
 use spec::Slot;
 use spec::internal::read_index::Reads;
 
-use super::world::{Decision, Mistake, Probe, Variant, World, explore, require};
+use super::exhaust::explore;
+use super::world::{Decision, Mistake, Probe, Variant, World, require};
 
 pub(super) const DECISION: Decision = Decision {
     name: "reads",
@@ -65,7 +66,7 @@ impl World for State {
     type Action = Action;
 
     const PROBES: &'static [Probe<Self>] =
-        &[("a read waits for its index", |_, it| it.tables[0].clone().take_ready(Slot(SLOTS)).is_some())];
+        &[("a read waits for its index", |it| it.tables[0].clone().take_ready(Slot(SLOTS)).is_some())];
 
     fn initial(variant: Variant) -> Vec<Self> {
         vec![Self {

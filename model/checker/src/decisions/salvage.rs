@@ -6,7 +6,8 @@ use std::fmt::{self, Display, Formatter};
 use spec::internal::salvage::{Disk, Founding, restored_slot, salvage};
 use spec::{Command, Delivery, Durable, Record, ServerId, SessionId, Slot, Update, View};
 
-use super::world::{Decision, Mistake, Probe, Variant, World, explore, require};
+use super::exhaust::explore;
+use super::world::{Decision, Mistake, Probe, Variant, World, require};
 
 pub(super) const DECISION: Decision = Decision {
     name: "salvage",
@@ -116,7 +117,7 @@ impl State {
 impl World for State {
     type Action = Action;
 
-    const PROBES: &'static [Probe<Self>] = &[("a disk has a vote against the chosen value", |_, it| {
+    const PROBES: &'static [Probe<Self>] = &[("a disk has a vote against the chosen value", |it| {
         it.chosen[0].is_some_and(|chosen| it.votes[0].iter().flatten().any(|&(_, value)| value != chosen))
     })];
 

@@ -7,7 +7,8 @@ use spec::Slot;
 use spec::internal::apply::{Applier, Directory, Opened, Step, Trust};
 use spec::internal::copies::Basis;
 
-use super::world::{Decision, Mistake, Probe, Variant, World, explore, require};
+use super::exhaust::explore;
+use super::world::{Decision, Mistake, Probe, Variant, World, require};
 
 pub(super) const DECISION: Decision = Decision {
     name: "versions",
@@ -86,14 +87,13 @@ impl State {
 impl World for State {
     type Action = Action;
 
-    const PROBES: &'static [Probe<Self>] =
-        &[("a recalled result of the new version is compared", |_, it| {
-            it.version == 1
-                && !it.chain.basis.is_void()
-                && it.snapshot.slots == 0
-                && it.chain.slots == SLOTS
-                && it.applier.on_disk().0 == SLOTS as u64
-        })];
+    const PROBES: &'static [Probe<Self>] = &[("a recalled result of the new version is compared", |it| {
+        it.version == 1
+            && !it.chain.basis.is_void()
+            && it.snapshot.slots == 0
+            && it.chain.slots == SLOTS
+            && it.applier.on_disk().0 == SLOTS as u64
+    })];
 
     fn initial(_: Variant) -> Vec<Self> {
         let chain = Chain { slots: 0, basis: Basis::default(), is_pure: true };

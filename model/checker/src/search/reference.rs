@@ -21,7 +21,7 @@ use crate::system::properties::{BATCHES, QUESTION, bit, place};
 use crate::system::{Action, System};
 
 /// stateright does not say how much memory it takes. This much per distinct state was measured, for its table and its queue.
-const BYTES_PER_STATE: usize = 200;
+pub(crate) const BYTES_PER_STATE: usize = 200;
 
 /// How often the limits are looked at.
 const POLL: Duration = Duration::from_millis(10);
@@ -139,7 +139,7 @@ fn run(system: &Arc<System>, limits: &Limits<'_>, first: bool, progress: &Progre
 }
 
 /// Calls `poll` now and then, until a checker's threads have ended.
-pub(super) fn watch<M: Model, C: Checker<M>>(mut checker: C, poll: impl Fn(&C)) -> C {
+pub(crate) fn watch<M: Model, C: Checker<M>>(mut checker: C, poll: impl Fn(&C)) -> C {
     let threads = checker.handles();
     while !threads.iter().all(std::thread::JoinHandle::is_finished) {
         poll(&checker);

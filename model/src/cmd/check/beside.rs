@@ -55,7 +55,7 @@ impl<'a> Beside<'a> {
     }
 
     pub(super) fn explore_small_models(&mut self) {
-        self.decisions = Some(Verdicts::explore());
+        self.decisions = Some(Verdicts::explore(self.request, self.stop));
     }
 
     pub(super) fn sample_by_value(&mut self) {
@@ -93,7 +93,11 @@ impl<'a> Beside<'a> {
 
     /// The lines of the verdict, if all has passed.
     pub(super) fn summary(&self) -> String {
-        let runs = self.sampled.iter().map(|(_, it)| it.text.clone());
+        let runs = self
+            .sampled
+            .iter()
+            .map(|(_, it)| it.text.clone())
+            .chain(self.decisions.iter().flat_map(Verdicts::samples));
         let runs: String = runs.map(|it| format!("            {it}\n")).collect();
         let head = if runs.is_empty() {
             ""

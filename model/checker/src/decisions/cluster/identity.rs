@@ -19,7 +19,7 @@ pub(in crate::decisions) const FENCING: Decision = Decision {
     handler: "fencing.rs",
     claim: "a running peer accepts no start that lacks a record which it was told of",
     mistakes: &[EXTENT_IGNORED, STARTS_FORGOTTEN],
-    explore: |mistake| sample(mistake, 400, &[OUTGROWN_HALTS], Cluster::run_with_rollbacks),
+    explore: |task| sample(task, 400, &[OUTGROWN_HALTS], Cluster::run_with_rollbacks),
 };
 
 pub(in crate::decisions) const LINEAGE: Decision = Decision {
@@ -27,7 +27,7 @@ pub(in crate::decisions) const LINEAGE: Decision = Decision {
     handler: "lineage.rs",
     claim: "a cluster gets one lineage, and a server with values takes none of a leftover server",
     mistakes: &[LINEAGE_IS_CHECKSUM, SNAPSHOT_WITHOUT_LINEAGE, DOUBTED_PEER_HEARD],
-    explore: |mistake| sample(mistake, 1_500, &[EMPTY_IGNORES, VOTER_IGNORES], Cluster::run_anew),
+    explore: |task| sample(task, 1_500, &[EMPTY_IGNORES, VOTER_IGNORES], Cluster::run_anew),
 };
 
 pub(super) const EXTENT_IGNORED: Mistake =
