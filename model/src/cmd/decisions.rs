@@ -66,7 +66,7 @@ impl Verdicts {
         let exhausted = || self.0.iter().filter(|(_, it)| it.sampled == 0);
         format!(
             "Data:       {} small models of how servers apply, read and salvage their data\n            \
-             hold in all {} states that stateright's checker reached.\n",
+             hold in all of their {} states, by stateright's checker.\n",
             exhausted().count(),
             grouped(exhausted().map(|(_, it)| it.states).sum()),
         )

@@ -136,7 +136,7 @@ impl Rows {
             return own;
         };
         format!(
-            "{own}  As an independent opinion, stateright's checker reached {} single states,\n  exactly as many as our own search.\n",
+            "{own}  As an independent opinion, stateright's checker counted {} states,\n  exactly as many as our own search.\n",
             grouped(states)
         )
     }
