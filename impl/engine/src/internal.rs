@@ -15,7 +15,7 @@ pub use crate::failure::Failure;
 pub use crate::host::backlog::SLOW_READ_EVERY;
 pub use crate::host::consistency::diverged;
 pub use crate::host::executor::{Taken, frozen_state};
-pub use crate::host::index_query::{INDEX_QUERY, groups_in_index};
+pub use crate::host::index_query::{INDEX_QUERY, IndexAnswer};
 use crate::host::{Done, chain};
 pub use crate::input::{TEXT_BYTES_MAX, excerpt, read_file};
 use crate::payload::Payload;

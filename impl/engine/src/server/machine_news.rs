@@ -13,7 +13,7 @@ use super::group::Group;
 use super::leadership::HUNG_AFTER;
 use crate::clock::{Clock, millis};
 use crate::host::Reply;
-use crate::host::index_query::{INDEX_QUERY, answer_with};
+use crate::host::index_query::{INDEX_QUERY, IndexAnswer};
 use crate::peer_message::AddedMessage;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
@@ -75,11 +75,12 @@ pub(super) fn answer_index_queries(
     while let Some((id, (to, number, as_of))) =
         { core.groups.hosted_mut().find_map(|it| Some((it.id, it.host.indexed.pop()?))) }
     {
-        let names_groups = core.groups.get(id).is_some_and(|Group { host, .. }| {
-            (host.seen().applier.is_in_doubt() || host.delay(now) >= HUNG_AFTER) && !host.may_lack_groups()
+        let host = core.groups.get(id).map(|it| &it.host).filter(|it| !it.may_lack_groups(as_of));
+        let answer = host.map(|host| IndexAnswer {
+            is_stuck: host.seen().applier.is_in_doubt() || host.delay(now) >= HUNG_AFTER,
+            groups: core.groups.directory().iter().map(|(id, _)| id).collect(),
         });
-        let groups = core.groups.directory().iter().map(|(id, _)| id);
-        let value = if names_groups { answer_with(groups) } else { Vec::new() }.into();
+        let value = answer.map(|it| it.encode()).unwrap_or_default().into();
         replies.push(Reply::Client(to, id, Response { number, answer: Answer::Value { value, as_of } }));
     }
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use leasehold_engine::internal::{INDEX_QUERY, groups_in_index};
+use leasehold_engine::internal::{INDEX_QUERY, IndexAnswer};
 use leasehold_engine::members::Members;
 use spec::shard::{DIRECTORY, GroupId};
 use spec::{Change, LocalTime, Membership, ServerId, ServerSet, Slot};
@@ -42,22 +42,21 @@ impl Directory {
 
     /// The same, but by the leader's word if its state machine hangs or is in doubt. That does not say which groups are closed.
     pub(super) async fn read_groups(client: &Client) -> Result<Self, ClientError> {
-        if let Some(directory) = Self::of_leader(client).await? {
-            return Ok(directory);
+        let first = client.in_group(DIRECTORY);
+        if let Some(answer) = IndexAnswer::decode(&read_index(&first).await?.1).filter(|it| it.is_stuck) {
+            return Ok(Self::of_leader(answer));
         }
         match Self::read(client).await {
-            Err(late @ ClientError::NoAnswer(_)) => Self::of_leader(client).await?.ok_or(late),
+            Err(late @ ClientError::NoAnswer(_)) => {
+                IndexAnswer::decode(&read_index(&first).await?.1).map(Self::of_leader).ok_or(late)
+            }
             read => read,
         }
     }
 
-    async fn of_leader(client: &Client) -> Result<Option<Self>, ClientError> {
-        let (_, answer) = read_index(&client.in_group(DIRECTORY)).await?;
-        Ok(groups_in_index(&answer).map(|groups| Self {
-            next: groups.iter().max().map_or(0, |last| last.saturating_add(1)),
-            groups: groups.into_iter().collect(),
-            closed: BTreeSet::new(),
-        }))
+    fn of_leader(IndexAnswer { groups, .. }: IndexAnswer) -> Self {
+        let next = groups.iter().max().map_or(0, |last| last.saturating_add(1));
+        Self { next, groups: groups.into_iter().collect(), closed: BTreeSet::new() }
     }
 
     /// Fails unless the group exists.

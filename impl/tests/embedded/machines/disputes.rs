@@ -99,6 +99,18 @@ fn a_dead_server_is_replaced_in_a_dispute_and_the_new_one_decides() {
     }
 }
 
+#[needs::long]
+#[test]
+fn members_are_changed_while_every_state_machine_hangs() {
+    let all = Counters::of(3, 0, None);
+    all.knobs.values().for_each(|it| it.hang_in("pass_time"));
+    wait_until("all have led, and hang", || all.knobs.values().all(|it| it.is_hanging.load(SeqCst)));
+    wait_until("all say so", || all.nodes.values().all(|it| !it.is_serving()));
+    let removed = (all.cluster.leader() + 1) % 3;
+    all.cluster.assert_says(&format!("members remove {removed}"), 0, &[]);
+    all.knobs.values().for_each(|it| it.hang_in(""));
+}
+
 #[test]
 fn neither_salvage_nor_recover_forgets_a_dispute() {
     let mut all = Counters::two_of_three(1, EMPTY, 40);
