@@ -88,8 +88,8 @@ fn on_disk(recover: fn(&mut Sum)) -> Simulation<Sum> {
     })
 }
 
-fn pass(groups: u16) {
-    let findings = seeds::run(seeds::chosen(10), |seed| {
+fn pass(groups: u16, seeds: std::ops::Range<u64>) {
+    let findings = seeds::run(seeds, |seed| {
         // Five kinds, so that each meets every burden.
         let simulation = match seed % 5 {
             0 => simulation(None),
@@ -110,13 +110,20 @@ fn pass(groups: u16) {
 
 #[test]
 fn sound_machines_pass_with_one_group() {
-    pass(1);
+    pass(1, seeds::chosen(10));
 }
 
 #[needs::long]
 #[test]
 fn sound_machines_pass_with_three_groups() {
-    pass(3);
+    pass(3, seeds::chosen(10));
+}
+
+/// With this seed, the only other executor would lose its data directory while the first still waits for a checkpoint.
+#[needs::long]
+#[test]
+fn an_executor_that_waits_for_a_checkpoint_does_not_count_as_a_copy() {
+    pass(3, 117_157..117_158);
 }
 
 /// In memory, or on a disk that keeps all or falls back.
