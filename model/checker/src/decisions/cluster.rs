@@ -91,7 +91,7 @@ fn sample(task: Task<'_>, runs: usize, probes: &[&'static str], run: fn(&mut Clu
         }
         let mut cluster = Cluster::new(seed as u64, task.variant());
         if let Err(panic) = guarded_in("a sampled run of spec/src/internal", || run(&mut cluster)) {
-            cluster.around.oracle.fail(Run::fault_of(&panic));
+            cluster.around.oracle.fail_always(Run::fault_of(&panic));
         }
         let Surroundings { setting, oracle, .. } = cluster.around;
         unreached.retain(|probe| !oracle.reached.contains(probe));

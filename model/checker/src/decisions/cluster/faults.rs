@@ -202,7 +202,7 @@ impl Cluster {
     }
 
     fn demand_reads(&mut self) {
-        if self.do_reads_return() {
+        if self.do_reads_return() || self.copy_lineage() && self.do_reads_return() {
             return;
         }
         self.clients.are_idle = true;

@@ -276,25 +276,29 @@ impl Cluster {
             self.servers[1].start_at = i64::MAX;
         }
         let mut lack = self.await_lineage();
-        if lack.is_some() && dies {
-            let up = self.servers.iter().filter(|it| it.start_at < i64::MAX);
-            let lineage = up.filter_map(|it| it.disk.lineage).min();
-            self.around.oracle.tell(
-                "the operator copies the lineage to each server that has values and asks for that".into(),
-            );
-            for server in &mut self.servers {
-                let asks = server
-                    .process
-                    .as_ref()
-                    .is_some_and(|it| it.peers.has_doubts() && it.replica.history().last() > Slot::NONE);
-                if asks {
-                    server.stop(&mut self.around);
-                    server.disk.lineage = lineage;
-                }
-            }
+        if lack.is_some() && self.copy_lineage() {
             lack = self.await_lineage();
         }
         lack.into_iter().for_each(|fault| self.around.oracle.fail(fault));
+    }
+
+    /// The operator's remedy for a server that has values, and doubts a lineage which only a dead server could confirm. Returns
+    /// whether any server has needed it.
+    pub(super) fn copy_lineage(&mut self) -> bool {
+        let dead = self.servers.iter().filter(|it| it.start_at == i64::MAX).count() - self.leftovers.len();
+        let lineage =
+            self.servers.iter().filter(|it| it.start_at < i64::MAX).filter_map(|it| it.disk.lineage).min();
+        let asks =
+            |it: &Process| dead > 0 && it.peers.has_doubts() && it.replica.history().last() > Slot::NONE;
+        let mut has_copied = false;
+        for server in self.servers.iter_mut().filter(|it| it.process.as_ref().is_some_and(asks)) {
+            self.around
+                .oracle
+                .tell(format!("the operator copies the file `lineage` to server {}", server.id));
+            server.stop(&mut self.around);
+            (server.disk.lineage, has_copied) = (lineage, true);
+        }
+        has_copied
     }
 
     /// Returns what is still wrong after a long time.
