@@ -52,7 +52,7 @@ fn config_check_warns_of_a_log_that_the_memory_cannot_hold() {
 fn a_start_takes_no_more_memory_than_the_manual_allows() {
     let mut cluster = Cluster::of(1).settings("snapshot_bytes = 8_388_608").start();
     let client = cluster.client();
-    (0..600).for_each(|_| _ = client.store().put("key", vec![7; 100_000]).wait().unwrap());
+    (0..600).for_each(|_| client.store().put("key", vec![7; 100_000]).wait().unwrap());
     cluster.kill(0);
     cluster.launch(0);
     cluster.leader();

@@ -86,7 +86,7 @@ impl Verdicts {
         let mut text = String::new();
         for (Decision { name, handler, claim, .. }, Explored { run, unreached, incomplete, .. }) in &self.0 {
             incomplete.iter().for_each(|why| {
-                _ = writeln!(text, "INCOMPLETE: the model '{name}' was stopped, because {why}.")
+                _ = writeln!(text, "INCOMPLETE: the model '{name}' was stopped, because {why}.");
             });
             unreached
                 .iter()

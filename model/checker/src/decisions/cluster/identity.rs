@@ -72,7 +72,7 @@ impl Cluster {
                 7..9 if self.around.provenance.rolled_back.is_empty()
                     && self.around.cut.is_none_or(|(_, until)| until <= self.around.now) =>
                 {
-                    self.strike(Fault::Cut, any)
+                    self.strike(Fault::Cut, any);
                 }
                 9 if self.around.random.one_in(8) => self.strike(Fault::Recover, any),
                 _ => {}

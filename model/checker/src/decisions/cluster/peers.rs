@@ -135,7 +135,7 @@ impl Peers {
             (_, &Packet::Fenced(fenced)) => self.on_fenced(fenced),
             _ if self.lineage.is_foreign(peer) && !around.variant.is(DOUBTED_PEER_HEARD) => {}
             _ if !self.greeted.contains(peer) || fence.incarnation().is_none() => {
-                self.greet(peer, true, around)
+                self.greet(peer, true, around);
             }
             _ => {
                 if matches!(packet, Packet::Protocol(it) if brings_history(it))

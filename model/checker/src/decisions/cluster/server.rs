@@ -168,7 +168,7 @@ impl Server {
         }
         match packet {
             Packet::Protocol(message) => {
-                process.give(Input::Receive { from: peer, incarnation, message }, around)
+                process.give(Input::Receive { from: peer, incarnation, message }, around);
             }
             Packet::TimeoutNow => process.give(Input::Campaign, around),
             Packet::Heartbeat { applied, doubt, votes } => {
@@ -178,11 +178,11 @@ impl Server {
             }
             Packet::Hash(range, claim) => process.host.on_claim(peer, range, claim),
             Packet::SlowRead(read) => {
-                process.host.slow_reads.on_notice(read, LocalTime(around.now + 2 * TERM))
+                process.host.slow_reads.on_notice(read, LocalTime(around.now + 2 * TERM));
             }
             Packet::SnapshotAsk(least) => process.send_snapshot(peer, least, &self.disk, around),
             Packet::Snapshot(image) => {
-                process.on_snapshot(peer, *image, &self.machine, &mut self.disk, around)
+                process.on_snapshot(peer, *image, &self.machine, &mut self.disk, around);
             }
             Packet::IndexAsk(start) => {
                 process.give(Input::Read(FIRST_INDEX_READ * start + u64::from(peer.0)), around);

@@ -74,7 +74,7 @@ impl Claims {
                 self.excused_until = self.excused_until.max(step.at + 2 * delay + sync);
             }
             Event::Input(Input::Submit(command)) => {
-                self.waiting.extend(command.request().map(|it| (it, step.at)))
+                self.waiting.extend(command.request().map(|it| (it, step.at)));
             }
             Event::Input(Input::Read(read))
                 if self.needs_lease(step.at)
