@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use spec::internal::{assertions, checkpoint};
 use spec::{
     Config, Durable, Effect, Effects, Input, LocalTime, Message, Record, Replica, Role, ServerId, Snapshot,
     Timer, When,
@@ -31,6 +32,8 @@ struct Server {
     replica: Replica<Value, Recording>,
     /// Gets the same inputs.
     twin: Option<Replica<Value, Recording>>,
+    /// The written records, and what they amount to.
+    log: Vec<Record<Value>>,
     disk: Durable<Value>,
     unwritten: Vec<Record<Value>>,
     held: Vec<(ServerId, Message<Value>)>,
@@ -60,6 +63,8 @@ pub(super) struct Cluster<'a> {
     loses_one_in: usize,
     /// Whether a batch has differed from its single inputs.
     pub(super) has_unequal_batch: bool,
+    /// Why a real server would have stopped itself in the latest step.
+    pub(super) failed_assertion: Option<assertions::Violation>,
 }
 
 impl<'a> Cluster<'a> {
@@ -74,6 +79,7 @@ impl<'a> Cluster<'a> {
             let drift_max = if me == setting.leader() { 0 } else { i64::from(config.drift_ppm) };
             Server {
                 replica: replica.expect("the setting is valid"),
+                log: Vec::new(),
                 disk: Durable::default(),
                 unwritten: Vec::new(),
                 held: Vec::new(),
@@ -98,6 +104,7 @@ impl<'a> Cluster<'a> {
             lag,
             loses_one_in,
             has_unequal_batch: false,
+            failed_assertion: None,
         }
     }
 
@@ -177,6 +184,7 @@ impl<'a> Cluster<'a> {
             Event::Leap => server.offset += self.setting.config.grant_term.0,
             Event::Cut { outwards, until } => server.cut_until[usize::from(*outwards)] = *until,
             Event::Flush => {
+                server.log.extend_from_slice(&server.unwritten);
                 server.unwritten.drain(..).for_each(|record| server.disk.apply(record));
                 std::mem::take(&mut server.held)
                     .into_iter()
@@ -184,9 +192,15 @@ impl<'a> Cluster<'a> {
             }
             Event::Restart | Event::Wipe | Event::Damage { .. } => {
                 if let Event::Damage { snapshot } = event {
-                    server.disk.apply(Record::Lacks { up_to: server.disk.history.last(), snapshot });
+                    let up_to = server.disk.history.last();
+                    if snapshot {
+                        server.disk = checkpoint::without_snapshot(&server.log);
+                    }
+                    server.log.push(Record::Lacks { up_to, snapshot });
+                    server.disk.apply(Record::Lacks { up_to, snapshot: false });
                 } else if matches!(event, Event::Wipe) {
-                    server.disk = Durable::from_iter([Record::Recovering(server.disk.incarnation + 1)]);
+                    server.log = vec![Record::Recovering(server.disk.incarnation + 1)];
+                    server.disk = server.log.iter().cloned().collect();
                 }
                 (server.unwritten, server.held, server.twin) = (Vec::new(), Vec::new(), None);
                 server.timers.iter().for_each(|due| _ = self.queue.remove(due));
@@ -226,7 +240,12 @@ impl<'a> Cluster<'a> {
         }
         self.has_unequal_batch |= event.is_unequal_batch(replica, now);
         let expected = event.give(twin.get_or_insert_with(|| twin::of(replica)), now);
+        let (promised, before) = (
+            replica.durable().promised,
+            event.inputs().iter().find_map(|it| assertions::before(replica, it)),
+        );
         let effects = event.give(replica, now);
+        self.failed_assertion = before.or_else(|| assertions::after(replica, promised));
         twin::demand(effects == expected);
         effects
     }
@@ -264,7 +283,7 @@ impl<'a> Cluster<'a> {
             }
             Effect::Fetch { from, .. } => {
                 let (at, snapshot) =
-                    (self.within(self.lag), self.servers[usize::from(from.0)].snapshot.clone());
+                    (self.within(self.lag), twin::read_again(&self.servers[usize::from(from.0)].snapshot));
                 self.schedule(at, id, Event::Input(Input::Install(snapshot)));
             }
             Effect::Deliver(_) => {}

@@ -1,6 +1,8 @@
 //! A server's *twin* is the same server after it was serialised and read again. The twin has lost every cache that `Eq` and `Hash`
 //! leave out, so a wrong cache shows when the two take the same input.
 
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use spec::internal::with_rules;
 use spec::{Paxos, Replica};
 
@@ -9,10 +11,13 @@ use crate::variants::rules::Recording;
 
 /// The twin of a server.
 pub(crate) fn of(server: &Replica<Value, Recording>) -> Replica<Value, Recording> {
-    let bytes = postcard::to_allocvec(&with_rules(server.clone(), Paxos)).expect("a server is plain data");
-    let read: Replica<Value> =
-        postcard::from_bytes(&bytes).expect("a server that was serialised can be read again");
-    with_rules(read, *server.rules())
+    with_rules(read_again(&with_rules(server.clone(), Paxos)), *server.rules())
+}
+
+/// A value after it was serialised and read again.
+pub(crate) fn read_again<T: Serialize + DeserializeOwned>(value: &T) -> T {
+    let bytes = postcard::to_allocvec(value).expect("the value is plain data");
+    postcard::from_bytes(&bytes).expect("what was serialised can be read again")
 }
 
 /// Ends the step with a panic, which is told as a run, unless a server and its twin agree.

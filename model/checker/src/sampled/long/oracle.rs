@@ -1,6 +1,7 @@
 //! The true history of a long run. The oracle sees every vote, and works out what each slot means with a plain table of sessions of
 //! its own. It asks the handlers only which sets are quorums.
 
+use spec::internal::apply::slot_of;
 use spec::{
     Command, Delivery, Effect, Input, Membership, Outcome, Phase, Record, RequestId, ServerId, SessionId,
     Slot, Update, View,
@@ -112,6 +113,11 @@ impl<'a> Oracle<'a> {
         })?;
         self.judge_applied(step, cluster)?;
         self.judge_answers(step)?;
+        if let Some(violation) = cluster.failed_assertion {
+            self.demand("agreement", false, &|| {
+                format!("server {} would stop itself: {violation:?}", step.server)
+            })?;
+        }
         let holds = |it: &ServerId| cluster.replica(*it).holds_lease(cluster.clock(*it, step.at));
         let holders = cluster.setting.servers().filter(holds).count();
         self.demand("lease exclusivity", holders <= 1, &|| {
@@ -157,6 +163,17 @@ impl<'a> Oracle<'a> {
         let knows = |&(session, latest): &(SessionId, u64)| replica.sessions().last(session) == Some(latest);
         self.demand("at most once", restored.is_none() || truth.sessions.iter().all(knows), &|| {
             format!("server {server} has lost track of a session's latest update by slot {to}")
+        })?;
+        if let Some(Delivery::Apply { slot, session, sequence, .. }) = truth.delivery {
+            self.demand(
+                "at most once",
+                slot_of(replica.sessions(), session, sequence) == Some(slot),
+                &|| format!("server {server} does not know that a session's latest update is in slot {slot}"),
+            )?;
+        }
+        let is_needed = || truth.members.members().any(|it| it == server) || index(truth.epoch.0) == to;
+        self.demand("acknowledged survives", !(replica.may_be_switched_off() && is_needed()), &|| {
+            format!("server {server} says that it may be switched off before other members have committed a slot without it")
         })?;
         let epoch = replica.epoch();
         self.demand("prefixes", (epoch.name, &epoch.membership) == (truth.epoch, &truth.members), &|| {
