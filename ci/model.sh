@@ -21,7 +21,7 @@ source "$(dirname "$0")/env.sh"
 need jq
 
 readonly SCOPES_MIN=5 COUNTED_MIN=42 SETS_TOLERANCE=0.2 KILLED_MIN=45 CONTROLS_MIN=3 OBLIGATIONS_MIN=500
-readonly GENERATED='any(.probes[]; .name == "the features meet in one run")' GENERATED_MIN=300
+readonly GENERATED='any(.probes[]; .name == "the features meet in one run")'
 # Obligations that one solver may leave to the other.
 readonly LEFT_MAX=10
 
@@ -51,8 +51,8 @@ check() {
 }
 
 scopes() {
-    all=(--all)
-    [[ ${1:-} != --fast ]] || all=()
+    local all=(--all) generated_min=2300
+    [[ ${1:-} != --fast ]] || all=() generated_min=$(grep -c '^[a-z]' model/checker/src/scope/generated/default.txt)
     code=0
     "$model" check "${all[@]}" --json >"$report" || code=$?
     keep_report check.json
@@ -70,7 +70,7 @@ scopes() {
         'all(.scopes[]; (.bounds | type) == "object" and (.seconds | type) == "number")'
     demand "the scope agreement has 2 slots, 3 views, 2 updates and a crash" \
         '.scopes[] | select(.name == "agreement") | .bounds | .slots >= 2 and .views >= 3 and .updates >= 2 and .crashes >= 1'
-    demand "at least $GENERATED_MIN scopes are generated" "[.scopes[] | select($GENERATED)] | length >= $GENERATED_MIN"
+    demand "at least $generated_min scopes are generated" "[.scopes[] | select($GENERATED)] | length >= $generated_min"
     demand "stateright has explored a scope with views, a lease and two slots" \
         'any(.scopes[]; .stateright.distinct > 0 and (.bounds | .views > 1 and .slots > 1 and .lease != null))'
     demand "stateright's checker has exhausted the central scopes" \

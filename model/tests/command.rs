@@ -109,7 +109,7 @@ fn check_says_a_line_a_scope_and_a_verdict_and_the_rest_if_asked() {
     assert_eq!(row.split_whitespace().skip(1).take(5).collect::<Vec<_>>(), ["3", "2", "1", "1", "no"]);
     let leased = printed(&["check", "members-lease"], Exit::Done);
     assert!(
-        leased.contains("\nSafety:     agreement, lease exclusivity and 14 more properties hold in every "),
+        leased.contains("\nSafety:     agreement, lease exclusivity and 15 more properties hold in every "),
         "{leased}"
     );
     let all = printed(&["check", "forwarding", "--verbose"], Exit::Done);

@@ -63,10 +63,17 @@ fn the_generator_varies_every_bound() {
     let limits = fields::<scope::Limits>().into_iter().map(|it| format!("/limits/{it}"));
     let mut fixed: Vec<_> = fields::<Scope>().into_iter().map(|it| format!("/{it}")).chain(limits).collect();
     fixed.retain(|bound| scopes.iter().all(|it| it.pointer(bound) == scopes[0].pointer(bound)));
-    // Two are old names, every scope has all timers, and the search finds out by itself whether symmetry holds.
+    // Two are old names, every scope has all timers, the search finds out by itself whether symmetry holds, and twins add no state.
     assert_eq!(
         fixed,
-        ["/astray", "/one_gone", "/limits/timers", "/limits/distinct_servers", "/limits/distinct_updates"]
+        [
+            "/astray",
+            "/one_gone",
+            "/limits/timers",
+            "/limits/distinct_servers",
+            "/limits/distinct_updates",
+            "/limits/twins"
+        ]
     );
 }
 
