@@ -57,6 +57,8 @@ struct Check {
     is_sent: bool,
     is_logged: bool,
     has_differed: bool,
+    /// This executor's hash from a dispute. The executor that decides may still need it for its own.
+    stored: Option<u64>,
 }
 
 /// What the comparison needs to know of the moment.
@@ -221,7 +223,8 @@ impl Comparison {
         let dispute = self.copies.dispute();
         dispute.into_iter().for_each(|it| self.checks.entry(it.range).or_default().has_differed = true);
         for (&range, check) in &mut self.checks {
-            let stored = dispute.filter(|it| it.range == range).and_then(|it| Some((range.from, it.hash?)));
+            check.stored = dispute.filter(|it| it.range == range).map_or(check.stored, |it| it.hash);
+            let stored = check.stored.map(|hash| (range.from, hash));
             let Some((from, own)) = stored.or_else(|| hashes.of(range.from, range.to)) else { continue };
             if from > range.from {
                 shorter = Some((Range { from, ..range }, own));
