@@ -177,3 +177,12 @@ fn the_probes_of_a_file_follow_from_its_bounds_and_are_reached() {
         assert!(probes.contains(&json!({"name": probe, "reached": true})), "{text}: {probes:?}");
     }
 }
+
+#[test]
+fn an_oversized_scope_file_or_line_is_refused_with_a_short_message() {
+    for (bytes, cause) in [(2_000_000, "limit of 1 MiB"), (100_000, "line 1")] {
+        let output = model(&["simulate", "--walks", "0", "--scope"], &file("oversized", &"v".repeat(bytes)));
+        let said = String::from_utf8_lossy(&output.stderr);
+        assert!(said.len() < 1_000 && said.contains(cause), "{} bytes: {said:.300}", said.len());
+    }
+}

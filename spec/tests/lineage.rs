@@ -98,7 +98,7 @@ fn a_leader_without_a_lineage_takes_no_value_of_a_leftover_server() {
         Message::Propose { slot, .. } => to != 2 || *slot == Slot(2),
         _ => matches!(it, Message::Commit { .. }),
     });
-    net.give(0, Input::Campaign);
+    net.give(0, Input::Timeout(Timer::Retry));
     net.among_the_new();
     net.give(0, Input::Submit(update(1, 7)));
     net.among_the_new();

@@ -9,12 +9,14 @@
 //! The members never change. The merged order has one group here: its copies share checkpoints, and compare sums over ranges.
 
 mod clients;
+mod disk;
 mod faults;
 mod hashes;
 mod host;
 mod identity;
 mod machine;
 mod oracle;
+mod packet;
 mod peers;
 mod provenance;
 mod server;
@@ -73,10 +75,29 @@ const SLOW_READ_REPEATED: Mistake = Mistake {
     name: "slow-read-repeated",
     instead: "a new leader executes a read that the old one still executes",
 };
+const EXTENT_IGNORED: Mistake =
+    Mistake { name: "extent-ignored", instead: "a peer compares only generations, and not the logs" };
+const STARTS_FORGOTTEN: Mistake = Mistake {
+    name: "starts-forgotten",
+    instead: "logs are compared by their length, and not by who wrote them",
+};
+const LINEAGE_IS_CHECKSUM: Mistake = Mistake {
+    name: "lineage-is-checksum",
+    instead: "a restored cluster's lineage is the checksum of its backup",
+};
+const SNAPSHOT_WITHOUT_LINEAGE: Mistake = Mistake {
+    name: "snapshot-without-lineage",
+    instead: "a server that catches up by a snapshot takes no lineage",
+};
+const DOUBTED_PEER_HEARD: Mistake =
+    Mistake { name: "doubted-peer-heard", instead: "a server without a lineage takes any peer's values" };
 
 const RUNS: usize = 2_000;
 /// The term of a lease, in ticks. All other times follow from it.
 const TERM: i64 = 24;
+const REPORT_EVERY: i64 = 2 * TERM;
+/// The number of the read whose query is slow.
+const SLOW_READ: u64 = 1;
 
 fn sample(task: Task<'_>, runs: usize, probes: &[&'static str], run: fn(&mut Cluster)) -> Explored {
     let mut unreached = probes.to_vec();

@@ -31,18 +31,13 @@ pub(super) fn create(
             return Err(LogError::Begun { path: dir.to_owned(), found });
         }
     }
-    if let Some(found) = sign_of_use(dir).filter(|_| incarnation == 0) {
+    if let Some(found) = directory::sign_of_use(dir).filter(|_| incarnation == 0) {
         return Err(LogError::Begun { path: dir.to_owned(), found });
     }
     lineage::forget(dir)?;
     prepare()?;
     let header = SegmentHeader { identity, incarnation, segment: 1, start: Position::default() };
     Segment::create(dir, &header).map(drop)
-}
-
-/// In a directory without a log: a file which shows that a server has run there. An interrupted `create` leaves only the first segment.
-pub(super) fn sign_of_use(dir: &Path) -> Option<PathBuf> {
-    directory::own_files(dir).ok()?.into_iter().find(|path| *path != path_of(dir, 1))
 }
 
 /// Whether at most a part of the first segment's header was ever written.

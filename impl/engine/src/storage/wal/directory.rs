@@ -1,13 +1,14 @@
-//! Which files of a data directory are a server's, and whether this process may read them.
+//! Which files of a data directory are a server's.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use super::error::LogError;
 use crate::input;
 use crate::storage::usage::NEXT_SEGMENT;
 
+/// The lock file's name. The file stays when the lock is released; it is empty until a log has been opened.
+pub(super) const LOCK: &str = "lock";
 /// The small files beside the log. While one is being written, its name ends with `.new`.
 const NOTES: [&str; 6] = ["groups", "lineage", "machine", "settings", "starts", "trust"];
 
@@ -39,25 +40,13 @@ fn is_own(path: &Path) -> bool {
         Some("snapshot") => stem.split_once('-').is_some_and(|(_, slot)| is_number(slot, 20)),
         Some("spare" | "unfinished") => is_number(stem, 1),
         // Only a process that has opened a log writes into this file.
-        Some("") if stem == super::lock::NAME => path.metadata().is_ok_and(|it| it.len() > 0),
+        Some("") if stem == LOCK => path.metadata().is_ok_and(|it| it.len() > 0),
         Some("" | "new") => NOTES.contains(&stem),
         _ => false,
     }
 }
 
-/// Fails if a permission is lacking for `dir` or for a file that a start reads. Such a file must not pass for damaged or missing.
-pub(super) fn check_access(dir: &Path) -> Result<(), LogError> {
-    let check = |path: &Path, operation| match File::open(path) {
-        Err(error) if error.kind() == ErrorKind::PermissionDenied => {
-            Err(LogError::disk(path, 0, operation)(error))
-        }
-        _ => Ok(()),
-    };
-    check(dir, "open the directory")?;
-    let is_read = |path: &&PathBuf| path.extension().is_none_or(|it| it == "log" || it == "snapshot");
-    own_files(dir)
-        .unwrap_or_default()
-        .iter()
-        .filter(is_read)
-        .try_for_each(|path| check(path, "read the file"))
+/// In a directory without a log: a file which shows that a server has run there. An interrupted `create` leaves only the first segment.
+pub(super) fn sign_of_use(dir: &Path) -> Option<PathBuf> {
+    own_files(dir).ok()?.into_iter().find(|path| !path.ends_with("00000001.log"))
 }

@@ -228,7 +228,7 @@ impl LogError {
 
 /// The remedy for a missing log. It looks at the directory, because a released variant can get no field for what is left there.
 fn without_log(dir: &Path) -> String {
-    let cause = match super::begin::sign_of_use(dir) {
+    let cause = match super::directory::sign_of_use(dir) {
         Some(file) => format!("{} shows that this server has run, so its promises and votes are missing.", file.display()),
         None => "If this server never ran, `leasehold init --config FILE` initialises it. If it did, its promises and votes are \
                  missing, and it must not vote as if it were new: is the disk mounted, and is `data` right in the configuration?".into(),

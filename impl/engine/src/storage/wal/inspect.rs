@@ -8,6 +8,7 @@ use spec::Record;
 
 use super::begin::is_no_log;
 use super::damage::{DamagedRange, whole_frame};
+use super::directory::own_files;
 use super::error::LogError;
 use super::format::{SEGMENT_HEADER_BYTES, SegmentHeader, seed};
 use super::lock::{self, Holder};
@@ -60,7 +61,7 @@ impl Examination {
 /// # Errors
 /// If the directory cannot be read, or a permission is lacking for one of its files.
 pub fn examine(dir: &Path) -> Result<Examination, LogError> {
-    super::directory::check_access(dir)?;
+    check_access(dir)?;
     let mut examination = examine_between_trims(dir)?;
     for _ in 1..READS_MAX {
         let is_whole =
@@ -149,4 +150,21 @@ fn unread_segment(path: PathBuf) -> Result<SegmentSummary, LogError> {
         zeros: 0,
         state,
     })
+}
+
+/// Fails if a permission is lacking for `dir` or for a file that a start reads. Such a file must not pass for damaged or missing.
+pub(super) fn check_access(dir: &Path) -> Result<(), LogError> {
+    let check = |path: &Path, operation| match fs::File::open(path) {
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
+            Err(LogError::disk(path, 0, operation)(error))
+        }
+        _ => Ok(()),
+    };
+    check(dir, "open the directory")?;
+    let is_read = |path: &&PathBuf| path.extension().is_none_or(|it| it == "log" || it == "snapshot");
+    own_files(dir)
+        .unwrap_or_default()
+        .iter()
+        .filter(is_read)
+        .try_for_each(|path| check(path, "read the file"))
 }

@@ -13,11 +13,9 @@ use std::time::Duration;
 use rustix::fs::{FlockOperation, flock};
 use rustix::io::Errno;
 
-use super::directory::read_note;
+use super::directory::{LOCK, read_note};
 use super::error::LogError;
 
-/// The lock file's name. The file stays when the lock is released; it is empty until a log has been opened.
-pub(super) const NAME: &str = "lock";
 /// Attempts to take the lock. A process that only [looks](look) holds it briefly, as does a child of the last holder that has not
 /// yet called `exec`.
 const TRIES: u32 = 5;
@@ -49,7 +47,7 @@ impl Lock {
 
 /// Takes the directory's lock. That needs no room on the disk, because a full server has to start before it can free any.
 pub(super) fn take(dir: &Path) -> Result<Lock, LogError> {
-    let path = dir.join(NAME);
+    let path = dir.join(LOCK);
     let refusal = |error| match error {
         Errno::WOULDBLOCK => LogError::Locked { path: dir.to_owned(), pid: holder(dir) },
         error => LogError::disk(dir, 0, "lock the directory")(error),
@@ -88,7 +86,7 @@ pub(super) fn look(dir: &Path) -> Result<Option<Holder>, LogError> {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
             Err(error) => Err(LogError::disk(path, 0, "open the lock file")(error)),
         };
-    let is_held = is_held(&dir.join(NAME))? || is_held(dir).unwrap_or(false);
+    let is_held = is_held(&dir.join(LOCK))? || is_held(dir).unwrap_or(false);
     Ok(is_held.then(|| Holder { pid: holder(dir) }))
 }
 
@@ -105,7 +103,7 @@ fn lock(file: &File, how: FlockOperation) -> Result<(), Errno> {
 
 /// The pid of the lock's holder, which may have exited, or not have written its pid yet.
 fn holder(dir: &Path) -> Option<u32> {
-    read_note(&dir.join(NAME)).ok()?.trim().parse().ok()
+    read_note(&dir.join(LOCK)).ok()?.trim().parse().ok()
 }
 
 #[cfg(test)]
@@ -123,7 +121,7 @@ mod tests {
     fn the_lock_holds_without_its_file() {
         let dir = tempfile::tempdir().unwrap();
         let first = take(dir.path()).unwrap();
-        fs::remove_file(dir.path().join(NAME)).unwrap();
+        fs::remove_file(dir.path().join(LOCK)).unwrap();
         assert_held(dir.path());
         drop(first);
         take(dir.path()).unwrap();
@@ -132,7 +130,7 @@ mod tests {
     #[test]
     fn this_release_and_one_that_locks_only_the_file_keep_each_other_out() {
         let dir = tempfile::tempdir().unwrap();
-        let (ours, theirs) = (take(dir.path()).unwrap(), File::open(dir.path().join(NAME)).unwrap());
+        let (ours, theirs) = (take(dir.path()).unwrap(), File::open(dir.path().join(LOCK)).unwrap());
         assert_eq!(flock(&theirs, FlockOperation::NonBlockingLockExclusive), Err(Errno::WOULDBLOCK));
         drop(ours);
         flock(&theirs, FlockOperation::LockExclusive).unwrap();
@@ -143,7 +141,7 @@ mod tests {
     #[test]
     fn the_lock_is_taken_although_its_file_takes_no_byte() {
         let dir = tempfile::tempdir().unwrap();
-        std::os::unix::fs::symlink("/dev/full", dir.path().join(NAME)).unwrap();
+        std::os::unix::fs::symlink("/dev/full", dir.path().join(LOCK)).unwrap();
         take(dir.path()).unwrap().sign();
     }
 }

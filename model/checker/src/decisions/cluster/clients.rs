@@ -2,12 +2,9 @@
 
 use spec::{Command, Input, Update};
 
-use super::TERM;
 use super::server::Server;
 use super::surroundings::Surroundings;
-
-/// The number of the read whose query is slow.
-pub(super) const SLOW_READ: u64 = 1;
+use super::{SLOW_READ, TERM};
 
 #[derive(Default)]
 pub(super) struct Clients {

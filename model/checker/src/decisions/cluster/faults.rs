@@ -3,9 +3,10 @@
 use spec::internal::apply::Trust;
 use spec::{Durable, Slot};
 
+use super::disk::Disk;
 use super::machine::{Machine, State};
 use super::oracle::RESOLVES;
-use super::server::{Disk, Server};
+use super::server::Server;
 use super::{Cluster, RECOVER_FORGETS, SALVAGE_TRUSTS_ALL, TERM};
 
 const FAULTS_FOR: i64 = 16 * TERM;

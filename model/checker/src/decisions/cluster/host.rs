@@ -7,12 +7,12 @@ use spec::internal::copies::{Claim, Copies, Range};
 use spec::internal::slow_reads::SlowReads;
 use spec::{LocalTime, Replica, ServerId, Slot, Span};
 
-use super::clients::SLOW_READ;
 use super::hashes::Hashes;
 use super::machine::{Image, MARKER, Machine};
 use super::oracle::TURNS_AWAY;
-use super::surroundings::{Packet, Sender, Surroundings};
-use super::{DISPUTE_FORGOTTEN, HEIR_IS_WITNESS, SLOW_READ_REPEATED, TERM};
+use super::packet::{Packet, Sender};
+use super::surroundings::Surroundings;
+use super::{DISPUTE_FORGOTTEN, HEIR_IS_WITNESS, SLOW_READ, SLOW_READ_REPEATED, TERM};
 
 pub(super) enum Task {
     Apply(Slot, u8),

@@ -3,16 +3,20 @@
 use std::mem;
 
 use spec::internal::lineage;
-use spec::{Command, Input, Record, ServerId, SessionId, Slot, Snapshot, Update};
+use spec::{Command, Input, Record, ServerId, SessionId, Slot, Update};
 
+use super::disk::{Disk, backup};
 use super::faults::Fault;
 use super::machine::Image;
-use super::peers::REPORT_EVERY;
+use super::packet::{Packet, Sender};
 use super::provenance::{EMPTY_IGNORES, OUTGROWN_HALTS, VOTER_IGNORES, values};
-use super::server::{Disk, Process, Server};
-use super::surroundings::{Packet, Sender, Surroundings};
-use super::{Cluster, TERM, sample};
-use crate::decisions::world::{Decision, Mistake};
+use super::server::{Process, Server};
+use super::surroundings::Surroundings;
+use super::{
+    Cluster, DOUBTED_PEER_HEARD, EXTENT_IGNORED, LINEAGE_IS_CHECKSUM, REPORT_EVERY, SNAPSHOT_WITHOUT_LINEAGE,
+    STARTS_FORGOTTEN, TERM, sample,
+};
+use crate::decisions::world::Decision;
 
 pub(in crate::decisions) const FENCING: Decision = Decision {
     name: "fencing",
@@ -29,28 +33,6 @@ pub(in crate::decisions) const LINEAGE: Decision = Decision {
     mistakes: &[LINEAGE_IS_CHECKSUM, SNAPSHOT_WITHOUT_LINEAGE, DOUBTED_PEER_HEARD],
     explore: |task| sample(task, 1_500, &[EMPTY_IGNORES, VOTER_IGNORES], Cluster::run_anew),
 };
-
-pub(super) const EXTENT_IGNORED: Mistake =
-    Mistake { name: "extent-ignored", instead: "a peer compares only generations, and not the logs" };
-pub(super) const STARTS_FORGOTTEN: Mistake = Mistake {
-    name: "starts-forgotten",
-    instead: "logs are compared by their length, and not by who wrote them",
-};
-const LINEAGE_IS_CHECKSUM: Mistake = Mistake {
-    name: "lineage-is-checksum",
-    instead: "a restored cluster's lineage is the checksum of its backup",
-};
-pub(super) const SNAPSHOT_WITHOUT_LINEAGE: Mistake = Mistake {
-    name: "snapshot-without-lineage",
-    instead: "a server that catches up by a snapshot takes no lineage",
-};
-pub(super) const DOUBTED_PEER_HEARD: Mistake =
-    Mistake { name: "doubted-peer-heard", instead: "a server without a lineage takes any peer's values" };
-
-/// The snapshot with which a restored cluster begins.
-pub(super) fn backup() -> Snapshot {
-    Snapshot { slot: Slot(8), ..Snapshot::default() }
-}
 
 /// Rolled-back disks.
 impl Cluster {
@@ -249,6 +231,7 @@ impl Cluster {
             }
             return server.receive(from, packet, around);
         };
+        let values = |it: &Server| values(&it.disk, it.process.as_ref().map_or(&[], |it| &it.unsynced));
         let (before, lineage) = (values(server), server.disk.lineage);
         let is_exposed = around.provenance.is_exposed(
             to,

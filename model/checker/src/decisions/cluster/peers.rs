@@ -1,33 +1,19 @@
 //! What a server does to decide whom it hears. It reports facts to the handlers of fencing and lineage, and obeys them.
 
-use spec::internal::fencing::{
-    Expectation, Fence, Fenced, Generation, LogExtent, LogReport, OwnLog, concerns,
-};
+use spec::internal::fencing::{Expectation, Fence, Fenced, Generation, LogExtent, OwnLog, concerns};
 use spec::internal::lineage::{Lineage, brings_history};
 use spec::{LocalTime, Replica, ServerId, ServerSet};
 
-use super::TERM;
-use super::identity::{DOUBTED_PEER_HEARD, EXTENT_IGNORED, SNAPSHOT_WITHOUT_LINEAGE, STARTS_FORGOTTEN};
-use super::server::Disk;
-use super::surroundings::{Packet, Sender, Surroundings};
+use super::disk::Disk;
+use super::packet::{Greeting, Packet, Sender};
+use super::provenance::Halt;
+use super::surroundings::Surroundings;
+use super::{
+    DOUBTED_PEER_HEARD, EXTENT_IGNORED, REPORT_EVERY, SNAPSHOT_WITHOUT_LINEAGE, STARTS_FORGOTTEN, TERM,
+};
 
-pub(super) const REPORT_EVERY: i64 = 2 * TERM;
 /// As with the default lease.
 const NANOSECONDS_PER_TICK: i64 = 250_000_000 / TERM;
-
-/// The datagram with a server's lineage and its report on both logs.
-#[derive(Clone)]
-pub(super) struct Greeting {
-    lineage: Option<u64>,
-    report: LogReport,
-    asks: bool,
-}
-
-#[derive(Clone, Copy)]
-pub(super) enum Halt {
-    Fenced,
-    Foreign,
-}
 
 pub(super) struct Peers {
     me: Sender,

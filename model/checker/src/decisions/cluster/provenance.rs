@@ -9,15 +9,21 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use spec::{Incarnation, Record, ServerId, ServerSet};
 
+use super::REPORT_EVERY;
+use super::disk::{Disk, backup};
 use super::oracle::Oracle;
-use super::peers::{Halt, REPORT_EVERY};
-use super::server::{Disk, Server};
-use super::surroundings::Sender;
+use super::packet::Sender;
 
 pub(super) const OUTGROWN_HALTS: &str =
     "a rolled-back server halts although its log has outgrown the lost one";
 pub(super) const EMPTY_IGNORES: &str = "a leftover server reaches an empty one that hears a majority";
 pub(super) const VOTER_IGNORES: &str = "a leftover server reaches one that has voted and has no lineage";
+
+#[derive(Clone, Copy)]
+pub(super) enum Halt {
+    Fenced,
+    Foreign,
+}
 
 #[derive(Default)]
 pub(super) struct Provenance {
@@ -144,11 +150,11 @@ impl Provenance {
 }
 
 /// How many of a server's records add to its values or commit some, and are not covered by a snapshot of the backup's very state.
-pub(super) fn values(server: &Server) -> usize {
-    let records = || server.disk.records.iter().chain(server.process.iter().flat_map(|it| &it.unsynced));
-    let unchanged = records().filter_map(|record| match (record, server.disk.records.first()?) {
-        (Record::Snapshot(it), Record::Snapshot(backup)) if *backup == super::identity::backup() => {
-            (it.sessions == backup.sessions).then_some(it.slot)
+pub(super) fn values(disk: &Disk, unsynced: &[Record<u8>]) -> usize {
+    let records = || disk.records.iter().chain(unsynced);
+    let unchanged = records().filter_map(|record| match (record, disk.records.first()?) {
+        (Record::Snapshot(it), Record::Snapshot(first)) if *first == backup() => {
+            (it.sessions == first.sessions).then_some(it.slot)
         }
         _ => None,
     });

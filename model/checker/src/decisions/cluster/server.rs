@@ -2,40 +2,26 @@
 
 use std::collections::BTreeMap;
 
-use spec::internal::apply::{Directory, MadeBy, Trust};
+use spec::internal::apply::{Directory, MadeBy};
 use spec::internal::checkpoint::begin_recovery;
-use spec::internal::fencing::Starts;
 use spec::internal::handover::{self, Doubt, Handover};
 use spec::{
-    Command, Config, Delivery, Durable, Effect, Effects, Incarnation, Input, LocalTime, Message, Outcome,
-    Paxos, Record, Replica, Role, ServerId, SessionId, Slot, Span, Timer, View, When,
+    Command, Config, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Outcome, Paxos, Record,
+    Replica, Role, ServerId, SessionId, Slot, Span, Timer, View, When,
 };
 
+use super::disk::Disk;
 use super::host::{Host, Task};
 use super::machine::{Image, MARKER, Machine};
+use super::packet::{Packet, Sender};
 use super::peers::Peers;
-use super::surroundings::{Packet, Sender, Surroundings};
+use super::surroundings::Surroundings;
 use super::{DISPUTED_STATE_SENT, DOUBTED_LEADER_STAYS, HUNG_LEADER_STAYS, NO_PROBE, TERM};
 
 pub(super) const HEARTBEAT: i64 = TERM / 2;
 const HUNG_AFTER: Span = Span(2 * TERM);
 /// The reads from this number on are those of peers that ask where the log ends.
 const FIRST_INDEX_READ: u64 = 1 << 32;
-
-/// A data directory.
-#[derive(Clone, Default)]
-pub(super) struct Disk {
-    pub(super) incarnation: Incarnation,
-    /// Those that are synced.
-    pub(super) records: Vec<Record<u8>>,
-    pub(super) images: BTreeMap<Slot, Image>,
-    pub(super) trust: Trust,
-    pub(super) boots: u64,
-    pub(super) starts: Starts,
-    pub(super) lineage: Option<u64>,
-    /// Which records these really are. Only the oracle looks at this.
-    pub(super) serials: Vec<u64>,
-}
 
 /// What a crash loses.
 pub(super) struct Process {

@@ -2,14 +2,10 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use spec::internal::copies::{Claim, Range};
-use spec::internal::fencing::Fenced;
-use spec::internal::handover::Doubt;
-use spec::{Incarnation, Message, ServerId, ServerSet, Slot};
+use spec::{ServerId, ServerSet};
 
-use super::machine::Image;
 use super::oracle::Oracle;
-use super::peers::Greeting;
+use super::packet::{Packet, Sender};
 use super::provenance::Provenance;
 use crate::decisions::world::Variant;
 use crate::random::Random;
@@ -23,36 +19,6 @@ pub(super) struct Setting {
     pub(super) has_origin: bool,
     /// None if the state machine takes no snapshots.
     pub(super) snapshot_slots: Option<u64>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct Sender {
-    pub(super) server: ServerId,
-    pub(super) incarnation: Incarnation,
-    /// Rises with each start of its server.
-    pub(super) start: u64,
-    /// How many starts its disk remembers.
-    pub(super) boots: u64,
-}
-
-#[derive(Clone)]
-pub(super) enum Packet {
-    Protocol(Message<u8>),
-    Greeting(Box<Greeting>),
-    Fenced(Fenced),
-    TimeoutNow,
-    Heartbeat {
-        applied: Slot,
-        doubt: Option<Doubt>,
-        votes: bool,
-    },
-    Hash(Range, Claim),
-    SlowRead(u64),
-    SnapshotAsk(Slot),
-    Snapshot(Box<Image>),
-    /// Both name the start of the server that asks.
-    IndexAsk(u64),
-    Index(u64, Slot),
 }
 
 pub(super) struct Surroundings {
