@@ -32,6 +32,7 @@ use crate::state_machine::StateMachine;
 use crate::status;
 pub use crate::stderr::{write_if_ready, write_last_line};
 use crate::storage::Storage;
+pub use crate::storage::trusts::Trusts;
 pub use crate::storage::wal::backup::Backup;
 pub use crate::storage::wal::directory::read_note;
 pub use crate::storage::wal::preview::{first_state_bytes, read_log};
@@ -41,7 +42,7 @@ pub use crate::storage::wal::trust::{change_trusts, create_with_trust, noted_tru
 use crate::telemetry::LatestReport;
 pub use crate::telemetry::paths::{Path, Paths};
 use crate::trace::{Verdict, Verifier};
-pub use crate::trust::{LACKS_STATE, Trusts, check_applier, dispute_alarm, start_applier};
+pub use crate::trust::{LACKS_STATE, check_applier, dispute_alarm, start_applier};
 use crate::wire::Ask;
 
 /// What a group of a merged cluster answers to bytes that it does not know. Servers compare it, so it must not change.

@@ -3,12 +3,13 @@
 use litemap::LiteMap;
 use spec::internal::Run;
 use spec::internal::apply::MadeBy;
-use spec::{Command, Durable, Incarnation, LocalTime, Message, Record, Role, ServerId, Slot, Snapshot};
+use spec::{
+    Command, Durable, Incarnation, LocalTime, Message, Record, Role, ServerId, ServerSet, Slot, Snapshot,
+};
 
 use super::catch_up::CatchUp;
 use super::delays::InTransit;
 use super::journal::Journal;
-use super::machine_news::DoubtedPeers;
 use super::snapshots::fetch::Fetch;
 use super::snapshots::receive::Receiving;
 use super::snapshots::schedule::{Origin, Progress, SnapshotPolicy, log_bytes};
@@ -50,7 +51,8 @@ pub(super) struct Group<S> {
     /// The servers that get chosen values from here.
     pub(super) lagging: LiteMap<ServerId, CatchUp>,
     pub(super) host: Host<S>,
-    pub(super) doubted_peers: DoubtedPeers,
+    /// The peers whose copy is in doubt, each with the time until which that is believed.
+    pub(super) doubted_until: LiteMap<ServerId, LocalTime>,
     pub(super) snapshots: Progress,
     /// The snapshot that others are fetching from here.
     pub(super) sending: Sending,
@@ -87,7 +89,7 @@ impl<S: StateMachine> Group<S> {
             in_transit: InTransit::default(),
             lagging: LiteMap::new(),
             host,
-            doubted_peers: DoubtedPeers::default(),
+            doubted_until: LiteMap::new(),
             snapshots,
             sending,
             fetching,
@@ -139,6 +141,11 @@ impl<S: StateMachine> Group<S> {
         snapshots.begin_freezing();
         host.freeze(replica);
         true
+    }
+
+    /// The peers that have lately said that their copy is in doubt.
+    pub(super) fn doubted_peers(&self, now: LocalTime) -> ServerSet {
+        self.doubted_until.iter().filter(|(_, until)| now < **until).map(|(&server, _)| server).collect()
     }
 
     /// Whether a message would add to a backlog that is full, or offers a snapshot that may not come in.

@@ -1,11 +1,9 @@
 //! What servers tell each other and the operator while a state machine does not answer: that its copy is in doubt, or that it executes
 //! a slow read.
 
-use std::collections::BTreeMap;
-
 use leasehold_transport::Network;
 use spec::internal::handover::Doubt;
-use spec::{LocalTime, ServerId, ServerSet, Span};
+use spec::{LocalTime, ServerId, Span};
 
 use super::core::Core;
 use super::endpoint::Endpoint;
@@ -22,19 +20,9 @@ use crate::wire::{Answer, Ask, Request, Response};
 /// A peer repeats its news at least with each heartbeat, so this allows for some loss.
 const BELIEVED_FOR: Span = millis(1_000);
 
-/// The peers whose copy of a group is in doubt, each with the time until which that is believed.
-#[derive(Debug, Default)]
-pub(super) struct DoubtedPeers(BTreeMap<ServerId, LocalTime>);
-
-impl DoubtedPeers {
-    pub(super) fn at(&self, now: LocalTime) -> ServerSet {
-        self.0.iter().filter(|(_, until)| now < **until).map(|(&server, _)| server).collect()
-    }
-}
-
 impl<S: StateMachine> Group<S> {
     pub(super) fn on_doubt(&mut self, from: ServerId, doubt: Doubt, now: LocalTime) {
-        self.doubted_peers.0.insert(from, now + BELIEVED_FOR);
+        self.doubted_until.insert(from, now + BELIEVED_FOR);
         self.host.digest().on_dispute(from, doubt.slot);
     }
 

@@ -61,7 +61,7 @@ impl<S: StateMachine> Roster<'_, S> {
     fn unfit(&self) -> ServerSet {
         self.survey
             .catching_up(self.group.id, self.group.replica.epoch(), None, self.now)
-            .union(self.group.doubted_peers.at(self.now))
+            .union(self.group.doubted_peers(self.now))
     }
 
     /// The other voters that are heard, keep up and are not in doubt, each with the slot that its state machine has applied.

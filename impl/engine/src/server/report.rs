@@ -106,7 +106,7 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
         let applied = status.as_ref().map_or(Slot::NONE, |status| status.applied);
         let working = survey.statuses(group, now).filter(|status| status.hindrance().is_none());
         let doubt = groups.get(group).and_then(|it| it.host.doubt()).filter(|_| is_member);
-        let doubted_peers = groups.get(group).map_or(ServerSet::EMPTY, |it| it.doubted_peers.at(now));
+        let doubted_peers = groups.get(group).map_or(ServerSet::EMPTY, |it| it.doubted_peers(now));
         let verdict = verdict.with_doubted(doubted_peers.iter().chain(doubt.map(|_| setup.server)).collect());
         GroupReport {
             is_behind: is_member && survey.is_behind(group, applied, now),

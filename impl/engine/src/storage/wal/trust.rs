@@ -10,7 +10,7 @@ use super::lineage::{TRUST_FILE, read_trust};
 use super::snapshots::snapshots_in;
 use super::{begin, lock, settings};
 use crate::storage::identity::Identity;
-use crate::trust::Trusts;
+use crate::storage::trusts::Trusts;
 
 /// What a data directory says of its state machines.
 #[must_use]
