@@ -1,0 +1,110 @@
+//! The cases of the small handlers that the default check does not reach. `ci/coverage.toml` lists them.
+
+use spec::internal::apply::{Applier, Directory, Opened, Refusal, Step, Trust};
+use spec::internal::checkpoint::replay;
+use spec::internal::copies::{Claim, Copies, Halt, Range};
+use spec::internal::lineage::{Lineage, are_apart};
+use spec::internal::read_index::Reads;
+use spec::internal::salvage::{Disk, Founding, salvage};
+use spec::internal::slow_reads::SlowReads;
+use spec::{
+    Change, Command, Durable, LocalTime, Membership, Record, ServerId, ServerSet, Slot, Snapshot, View,
+};
+
+fn servers(ids: &[u8]) -> ServerSet {
+    ids.iter().copied().map(ServerId).collect()
+}
+
+fn vote(slot: u64, command: Command<u8>) -> Record<u8> {
+    Record::Vote { view: View::new(1, ServerId(0)), slot: Slot(slot), command }
+}
+
+#[test]
+fn a_lost_file_trust_vouches_for_neither_a_snapshot_nor_a_database() {
+    assert!(!Trust::lost().vouches_for(Slot(1)));
+    let lacks_state = |trust| {
+        let opened = Opened { applied: Some(Slot(5)), ..Opened::default() };
+        Applier::start(Directory { trust, ..Directory::default() }, opened, || true).lacks_state()
+    };
+    assert_eq!([Trust::default(), Trust::lost()].map(lacks_state), [false, true]);
+}
+
+#[test]
+fn an_applier_ignores_an_older_snapshot_and_refuses_an_older_update() {
+    let mut applier = Applier::start(Directory::default(), Opened::default(), || true);
+    assert!(!applier.has_position());
+    assert_eq!(applier.on_update(Slot(5)), Step::Apply);
+    applier.on_snapshot(Slot(3), Slot(3));
+    assert_eq!((applier.has_position(), applier.position()), (true, Slot(5)));
+    assert_eq!(applier.on_update(Slot(4)), Step::Skip);
+    assert_eq!(applier.refusal(), Some(Refusal::OutOfOrder(Slot(4), Slot(5))));
+}
+
+#[test]
+fn a_replay_skips_a_missing_snapshot_only_if_the_log_is_damaged_anyway() {
+    let snapshot = Record::<u8>::Snapshot(Snapshot { slot: Slot(9), ..Snapshot::default() });
+    let damage = Record::Lacks { up_to: Slot(2), snapshot: false };
+    assert_eq!(replay(None, [&snapshot]), None);
+    assert_eq!(replay(None, [&damage, &snapshot]).unwrap().lacks, Slot(9));
+    assert_eq!(replay(None, [&vote(1 << 40, Command::NoOp)]), None);
+    assert!(replay::<u8>(None, [&Record::Snapshot(Snapshot::default())]).is_some());
+}
+
+#[test]
+fn an_outvoted_copy_halts_only_once_a_majority_of_the_voters_runs_without_it() {
+    let mut copies = Copies::default();
+    copies.set_others(servers(&[1, 2, 3]));
+    let claims = [1, 3].map(|id| (ServerId(id), Claim { hash: 7, inherited: 0 })).into();
+    assert_eq!(copies.compare(Range { from: 0, to: 64 }, 8, &claims), Some(Halt::Outvoted));
+    let puts_off = |up: [u8; 2]| copies.puts_off(Halt::Outvoted, servers(&up), servers(&[0, 1, 2]));
+    assert_eq!([[1, 3], [1, 2]].map(puts_off), [true, false]);
+}
+
+#[test]
+fn a_lineage_without_an_upper_half_is_compared_whole() {
+    assert_eq!([7, 8].map(|other| are_apart(Some(7), Some(other))), [false, true]);
+}
+
+#[test]
+fn a_cluster_without_a_lineage_needs_a_session_once_another_group_has_committed() {
+    let begun = Durable::from_iter([vote(1, Command::NoOp), Record::Committed(Slot(1))]);
+    assert_eq!([None, Some(7)].map(|own| Lineage::new(own).needs_session(&begun)), [true, false]);
+    assert!(!Lineage::new(None).needs_session(&Durable::<u8>::default()));
+}
+
+#[test]
+fn a_follower_gives_up_its_oldest_read_with_that_reads_index() {
+    let mut reads = Reads::new(0);
+    let [old, new] = ["old", "new"].map(|read| reads.push(read));
+    reads.on_index(old, Slot(1));
+    reads.on_index(new, Slot(2));
+    assert_eq!(reads.take_oldest_if(|&read| read == "new"), None);
+    assert_eq!(reads.take_oldest_if(|_| true), Some("old"));
+    assert_eq!((reads.count(), reads.get_mut(new).copied()), (1, Some("new")));
+    assert_eq!([1, 2].map(|slot| reads.take_ready(Slot(slot))), [None, Some("new")]);
+}
+
+#[test]
+fn a_salvage_across_an_open_change_is_complete_only_if_it_meets_the_old_quorums_too() {
+    let membership = Membership::of(servers(&[0]));
+    let change = Change { nonce: 0, replaces: Slot::NONE, membership, contacts: Vec::new() };
+    let durable = Durable::from_iter([vote(1, Command::Change(change.into()))]);
+    let disks = [0, 1].map(|id| Disk {
+        server: ServerId(id),
+        incarnation: 0,
+        is_whole: true,
+        durable: durable.clone(),
+    });
+    let founding = Founding { servers: 3, phase2_quorum: 2, sessions_max: 1 };
+    assert_eq!([1, 2].map(|count| salvage(&disks[..count], founding).unwrap().is_complete), [false, true]);
+}
+
+#[test]
+fn a_flood_of_slow_reads_is_bounded_and_expires() {
+    let mut reads = SlowReads::default();
+    (0..5_000).for_each(|number| reads.on_notice(number, LocalTime(10)));
+    assert_eq!((0..5_000).filter(|&number| reads.is_elsewhere(number)).count(), 1_024);
+    assert!(reads.is_elsewhere(4_999) && !reads.is_empty());
+    reads.expire(LocalTime(10));
+    assert!(reads.is_empty());
+}
