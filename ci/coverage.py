@@ -1,4 +1,4 @@
-"""coverage.py LCOV GAPS: compares the lines of spec/src that have not run with the gaps that are listed. See coverage.sh."""
+"""coverage.py LCOV GAPS: compares the lines of spec/src that have not run with the listed gaps. See coverage.sh."""
 
 import re
 import sys
