@@ -34,7 +34,6 @@ pub trait Groups {
         None
     }
     /// A group's voters, if they are known.
-    #[doc(hidden)]
     fn voters_of(&self, _group: u16) -> Option<ServerSet> {
         None
     }
@@ -51,7 +50,6 @@ pub trait Groups {
         Ok(())
     }
     /// Tells the peers of a doubt about that state machine, and of a slow read that it executes. Returns the reads that they execute.
-    #[doc(hidden)]
     fn share_news(&mut self, _doubt: Option<Doubt>, _slow_read: Option<u64>) -> SlowReads {
         SlowReads::default()
     }
