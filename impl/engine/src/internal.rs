@@ -115,6 +115,21 @@ pub fn extra_wait(latest: &LatestReport) -> Duration {
     latest.extra_wait()
 }
 
+/// Waits for something to do, as [`Server::step`] does before its first half, but no longer than `limit`.
+pub fn wait(
+    server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    limit: Option<Duration>,
+) -> Result<(), Stopped> {
+    server.wait(limit.map(crate::clock::to_span))
+}
+
+/// [`Server::step`] without the wait.
+pub fn step_at_once(
+    server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+) -> Result<(), Stopped> {
+    server.step_at_once()
+}
+
 /// The half of [`Server::step`] before the state machines are called. The halves alternate, also while the machines are lent.
 pub fn begin_step(
     server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,

@@ -1,10 +1,13 @@
 //! An application's interface to its embedded server, usable from any thread or task.
 
+mod inbox;
+mod wakeups;
+
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::mpsc::{self, Sender};
 use std::sync::{Arc, OnceLock};
-use std::task::Poll;
+use std::task::{Context, Poll};
 use std::thread::{self, ThreadId};
 use std::time::Duration;
 
@@ -20,19 +23,9 @@ use leasehold_transport::Waker;
 use spec::{Command, ServerId, Slot};
 use tokio::sync::oneshot;
 
-/// A request to the server's thread, addressed to one of its groups.
-pub(crate) enum LocalRequest {
-    Propose(u16, Payload, Done<Applied>),
-    Read(u16, Payload, Done<Vec<u8>>),
-    /// A query of this server's own replica, however stale.
-    ReadStale(u16, Payload, Done<Vec<u8>>),
-    Freeze(u16, Done<Taken>),
-    Status(u16, Sender<Status>),
-    Learnt(u16, Slot, Sender<Option<Command<Payload>>>),
-    Transfer(u16, Option<ServerId>, Sender<bool>),
-    Campaign(u16),
-    Stop,
-}
+use inbox::Inbox;
+pub(crate) use inbox::{LocalRequest, Requests};
+pub(crate) use wakeups::Wakeups;
 
 /// A pending response. Dropping it cancels an update that is not yet in flight.
 pub type Pending<T> = leasehold_store::pending::Pending<T, NodeError>;
@@ -44,19 +37,24 @@ pub type Pending<T> = leasehold_store::pending::Pending<T, NodeError>;
 #[derive(Clone, Debug)]
 pub struct Handle {
     group: u16,
-    requests: Sender<LocalRequest>,
-    waker: Waker,
+    inbox: Arc<Inbox>,
+    wakeups: Arc<Wakeups>,
     latest: Arc<LatestReport>,
     machine_thread: Arc<OnceLock<ThreadId>>,
 }
 
 impl Handle {
-    pub(crate) fn new(group: u16, requests: Sender<LocalRequest>, waker: Waker) -> Self {
-        Self { group, requests, waker, latest: Arc::default(), machine_thread: Arc::default() }
+    pub(crate) fn new(group: u16, waker: Waker) -> (Self, Requests) {
+        let ((inbox, requests), (wakeups, latest, machine_thread)) = (Inbox::open(waker), Default::default());
+        (Self { group, inbox, wakeups, latest, machine_thread }, requests)
     }
 
     pub(crate) fn waker(&self) -> Waker {
-        self.waker.clone()
+        self.inbox.waker.clone()
+    }
+
+    pub(crate) fn wakeups(&self) -> Arc<Wakeups> {
+        Arc::clone(&self.wakeups)
     }
 
     /// Where the thread that calls the state machines names itself.
@@ -118,13 +116,21 @@ impl Handle {
         mut answer: oneshot::Receiver<Result<T, NodeError>>,
         if_stopped: fn() -> NodeError,
     ) -> Pending<T> {
-        // `Pending::begin` polls once, and does not wait.
-        let (machine_thread, mut is_awaited) = (self.machine_thread(), false);
-        Pending::begin(poll_fn(move |context| match Pin::new(&mut answer).poll(context) {
-            Poll::Pending if std::mem::replace(&mut is_awaited, true) && is_current(&machine_thread) => {
-                Poll::Ready(Err(if_stopped()))
+        let (machine_thread, wakeups, mut is_awaited) = (self.machine_thread(), self.wakeups(), false);
+        Pending::begin(poll_fn(move |context| {
+            // `Pending::begin` polls once, and does not wait.
+            if !std::mem::replace(&mut is_awaited, true) {
+                return Poll::Pending;
             }
-            polled => polled.map(|answer| answer.unwrap_or_else(|_| Err(if_stopped()))),
+            let waker = if answer.is_empty() { &wakeups.wrap(context.waker()) } else { context.waker() };
+            match Pin::new(&mut answer).poll(&mut Context::from_waker(waker)) {
+                Poll::Pending if is_current(&machine_thread) => Poll::Ready(Err(if_stopped())),
+                Poll::Pending => Poll::Pending,
+                Poll::Ready(answer) => {
+                    wakeups.wake_all();
+                    Poll::Ready(answer.unwrap_or_else(|_| Err(if_stopped())))
+                }
+            }
         }))
     }
 
@@ -178,8 +184,7 @@ impl Handle {
     }
 
     pub(crate) fn send(&self, request: LocalRequest) {
-        let _ = self.requests.send(request); // A stopped node drops the request, which the waiting caller notices.
-        self.waker.wake();
+        self.inbox.send(request);
     }
 }
 

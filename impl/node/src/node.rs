@@ -14,7 +14,7 @@ use std::any::TypeId;
 use std::net::SocketAddr;
 use std::ops::Deref;
 use std::path::PathBuf;
-use std::sync::{Arc, mpsc};
+use std::sync::Arc;
 use std::time::Duration;
 use std::{io, thread};
 
@@ -230,8 +230,7 @@ impl Node {
         let udp = if configuration.udp_offload { udp } else { udp.without_offload() };
         let socket = Socket::over(udp, setup.origin(), setup.datagram_bytes, credentials, Entropy::system());
         let (address, waker) = (socket.address().map_err(unbound)?, socket.waker());
-        let (sender, requests) = mpsc::channel();
-        let handle = Handle::new(GROUP, sender, waker.clone());
+        let (handle, requests) = Handle::new(GROUP, waker.clone());
         let merging = layer.map(|layer| Merging { layer, waker: waker.clone() });
         let latest = Arc::clone(handle.latest());
         let (usage, keeper) = frontends.quota_keeper(config);
@@ -273,6 +272,7 @@ impl Node {
             merging,
             certificate,
             requests,
+            wakeups: handle.wakeups(),
             latest,
             notify,
             told: Told::default(),

@@ -4,7 +4,6 @@
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, TryRecvError};
 use std::time::Duration;
 
 use leasehold_engine::clock::{millis, to_duration};
@@ -24,7 +23,7 @@ use super::notice::Notice;
 use super::quota_keeper::QuotaKeeper;
 use super::server_type::{Machine, NodeServer};
 use crate::frontend::redis::ExpiryWatch;
-use crate::handle::LocalRequest;
+use crate::handle::{LocalRequest, Requests, Wakeups};
 use crate::merged;
 
 /// Minimum interval between published reports. Heartbeats keep the actual interval close to it.
@@ -130,7 +129,8 @@ pub(super) struct ServerThread {
     /// None unless the groups are merged.
     pub(super) merging: Option<Merging>,
     pub(super) certificate: Option<ExpiryWatch>,
-    pub(super) requests: Receiver<LocalRequest>,
+    pub(super) requests: Requests,
+    pub(super) wakeups: Arc<Wakeups>,
     pub(super) latest: Arc<LatestReport>,
     pub(super) notify: Notify,
     pub(super) told: Told,
@@ -143,21 +143,20 @@ impl ServerThread {
 
     /// The half of a step before the user's machines are called.
     pub(super) fn begin_step(&mut self, has_machines: bool) -> Result<(), End> {
-        if !self.take_requests() {
-            return Err(End::Asked);
-        }
         self.resolve_names();
         if has_machines {
             self.groups.start_created(&mut self.server)?.iter().for_each(&mut self.notify);
             let alarms = self.keeper.as_mut().map(|keeper| keeper.tend(&mut self.server));
             self.raise(alarms.unwrap_or_default());
         }
+        self.tend_merging()?;
+        internal::wait(&mut self.server, self.wakeups.wake_overdue())?;
+        self.take_requests()?;
         if self.merging.is_none() {
             return Ok(internal::begin_step(&mut self.server)?);
         }
         // The groups' machines are then our own, and the user's is behind them.
-        self.tend_merging()?;
-        self.server.step()?;
+        internal::step_at_once(&mut self.server)?;
         self.tend_merging()
     }
 
@@ -177,7 +176,7 @@ impl ServerThread {
 
     pub(super) fn take_back(&mut self, loan: Loan) -> Result<(), End> {
         match loan {
-            Loan::Groups(loan) => internal::take_back(&mut self.server, loan)?,
+            Loan::Groups(loan) => self.wakeups.after(|| internal::take_back(&mut self.server, loan))?,
             Loan::Merged(loan) => self.merging.as_mut().expect("it has lent that").take_back(*loan),
         }
         Ok(())
@@ -206,6 +205,7 @@ impl ServerThread {
 
     /// Tells the front ends and the program that the server has ended, and the peers too if it was asked to.
     pub(super) fn close(&mut self, end: &End) {
+        self.wakeups.close();
         self.latest.close();
         let lease_ended = if let End::Asked = end { Event::LeaseReleased } else { Event::LeaseLost };
         let view = self.server.replica(GROUP).map_or(View::NONE, |replica| replica.durable().promised);
@@ -233,38 +233,38 @@ impl ServerThread {
         alarms.into_iter().for_each(|alarm| (self.notify)(&Notice::Alarm(alarm)));
     }
 
-    /// Passes all waiting requests to the server. Returns false if it is to stop.
-    fn take_requests(&mut self) -> bool {
+    /// Passes all waiting requests to the server. Fails if it is to stop.
+    fn take_requests(&mut self) -> Result<(), End> {
         let server = &mut self.server;
-        loop {
-            let request = match (self.requests.try_recv(), &mut self.merging) {
-                (Ok(request), Some(merging)) => merging.take(request).map(Ok),
-                (received, _) => Some(received),
+        for request in self.requests.take() {
+            let request = match &mut self.merging {
+                Some(merging) => merging.take(request),
+                None => Some(request),
             };
             let Some(request) = request else { continue };
             // Send errors are ignored: the caller may have stopped waiting.
             match request {
-                Ok(LocalRequest::Propose(group, value, done)) => server.propose(group, value, done),
-                Ok(LocalRequest::Read(group, query, done)) => server.query(group, query, done),
-                Ok(LocalRequest::ReadStale(group, query, done)) => {
+                LocalRequest::Propose(group, value, done) => server.propose(group, value, done),
+                LocalRequest::Read(group, query, done) => server.query(group, query, done),
+                LocalRequest::ReadStale(group, query, done) => {
                     internal::query_stale(server, group, query, done);
                 }
-                Ok(LocalRequest::Freeze(group, done)) => internal::freeze(server, group, done),
-                Ok(LocalRequest::Status(group, done)) => {
+                LocalRequest::Freeze(group, done) => internal::freeze(server, group, done),
+                LocalRequest::Status(group, done) => {
                     if let Some(status) = server.status(group) {
                         let _ = done.send(status);
                     }
                 }
-                Ok(LocalRequest::Learnt(group, slot, done)) => _ = done.send(server.learnt(group, slot)),
-                Ok(LocalRequest::Transfer(group, to, done)) => {
+                LocalRequest::Learnt(group, slot, done) => _ = done.send(server.learnt(group, slot)),
+                LocalRequest::Transfer(group, to, done) => {
                     let to = to.or_else(|| server.successor(group));
                     let _ = done.send(to.is_some_and(|to| server.transfer(group, to)));
                 }
-                Ok(LocalRequest::Campaign(group)) => server.campaign(group),
-                Ok(LocalRequest::Stop) | Err(TryRecvError::Disconnected) => return false,
-                Err(TryRecvError::Empty) => return true,
+                LocalRequest::Campaign(group) => server.campaign(group),
+                LocalRequest::Stop => return Err(End::Asked),
             }
         }
+        Ok(())
     }
 
     fn resolve_names(&mut self) {

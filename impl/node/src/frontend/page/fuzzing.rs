@@ -1,7 +1,7 @@
 //! Serves the page over an in-memory connection, for its fuzz target.
 
 use std::path::PathBuf;
-use std::sync::{Arc, mpsc};
+use std::sync::Arc;
 
 use leasehold_engine::telemetry::LatestReport;
 use leasehold_engine::wire::GROUP;
@@ -20,7 +20,7 @@ const ROOM_BYTES: usize = 1 << 20;
 /// The store of a node that has stopped.
 pub(super) fn stopped_store() -> Router<Handle> {
     let waker = Udp::bind(([127, 0, 0, 1], 0).into()).expect("there is a free port").waker();
-    Router::new(Handle::new(GROUP, mpsc::channel().0, waker), 1)
+    Router::new(Handle::new(GROUP, waker).0, 1)
 }
 
 /// The response of a stopped server's page, with the store enabled, to a connection that sends exactly these bytes.

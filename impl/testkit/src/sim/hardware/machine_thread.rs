@@ -44,6 +44,7 @@ impl MachineThread {
             internal::take_back(server, loan)?;
             internal::end_step(server)?;
         }
+        internal::wait(server, None)?;
         internal::begin_step(server)?;
         while self.0.is_none()
             && let Some(mut loan) = internal::lend(server)

@@ -1,9 +1,8 @@
-use std::sync::mpsc;
 use std::thread;
 
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_store::kv::{Action, Lifetime, Prepare, Store};
-use leasehold_transport::Udp;
+use leasehold_transport::{Network, Udp};
 use spec::Slot;
 use tokio::runtime;
 use tokio::task::yield_now;
@@ -13,8 +12,9 @@ use crate::handle::LocalRequest;
 
 /// Batches for two groups, whose stores get `first` before anything else. Requests that `is_lost` picks are never answered.
 fn batches(first: Vec<Change>, mut is_lost: impl FnMut(GroupId) -> bool + Send + 'static) -> Arc<Batches> {
-    let (orders, taken) = mpsc::channel();
-    let waker = Udp::bind("127.0.0.1:0".parse().unwrap()).unwrap().waker();
+    let mut udp = Udp::bind("127.0.0.1:0".parse().unwrap()).unwrap();
+    let (handle, requests) = Handle::new(0, udp.waker());
+    let taken = std::iter::from_fn(move || udp.wait(None).ok().map(|()| requests.take())).flatten();
     thread::spawn(move || {
         let (mut stores, mut slot, mut lost) =
             ([0, 1].map(|group| Store::shard(group, 2)), Slot(1), Vec::new());
@@ -35,7 +35,7 @@ fn batches(first: Vec<Change>, mut is_lost: impl FnMut(GroupId) -> bool + Send +
             }
         }
     });
-    Batches::new(Router::new(Handle::new(0, orders, waker), 2), 5 * BYTES_MAX)
+    Batches::new(Router::new(handle, 2), 5 * BYTES_MAX)
 }
 
 /// The keys of a group.
@@ -94,16 +94,16 @@ fn requests_that_fill_a_batch_each_are_all_answered() {
 fn full_batches_fill_the_window_and_others_wait() {
     for (requests, bytes, expected) in [(90, 10_000, 6), (20, 10_000, 4), (600, 1, 4), (90, 1, UNDER_WAY_MAX)]
     {
-        let (orders, taken) = mpsc::channel();
         let waker = Udp::bind("127.0.0.1:0".parse().unwrap()).unwrap().waker();
-        let batches = Batches::new(Router::new(Handle::new(0, orders, waker), 2), 5 * BYTES_MAX);
+        let (handle, taken) = Handle::new(0, waker);
+        let batches = Batches::new(Router::new(handle, 2), 5 * BYTES_MAX);
         run(async {
             for _ in 0..requests {
                 drop(ask(&batches, set(0, bytes), OnConflict::Wait));
                 yield_now().await;
             }
         });
-        assert_eq!(taken.try_iter().count(), expected, "{requests} of {bytes} bytes");
+        assert_eq!(taken.take().len(), expected, "{requests} of {bytes} bytes");
     }
 }
 
