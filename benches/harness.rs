@@ -32,23 +32,31 @@ const OPTIONS_WITH_VALUE: [&str; 20] = [
     "--warm-up-time",
 ];
 
+/// A smaller difference from a baseline is called noise. A row's samples are taken within seconds, so they agree far better than two runs
+/// do. README.md has the measurement.
+const NOISE_THRESHOLD: f64 = 0.3;
+
 /// Runs `groups` with `samples` samples for each benchmark, unless the command line asks for another number.
 pub(crate) fn run(samples: usize, groups: impl FnOnce(&mut Criterion)) {
     join_filters();
-    let mut criterion = Criterion::default()
+    let mut criterion = configured(samples);
+    groups(&mut criterion);
+    criterion.final_summary();
+}
+
+pub(crate) fn configured(samples: usize) -> Criterion {
+    Criterion::default()
         .warm_up_time(Duration::from_millis(500))
         .measurement_time(Duration::from_secs(3))
         .sample_size(samples)
         // With the default of 100,000, analysis and plots take longer than the measurement.
         .nresamples(5_000)
-        .configure_from_args();
-    groups(&mut criterion);
-    criterion.final_summary();
+        .noise_threshold(NOISE_THRESHOLD)
+        .configure_from_args()
 }
 
-/// Turns `floor log` into `floor|log`. criterion takes only one filter, and reads the command line itself, so the program
-/// replaces itself with one that has the new arguments.
-fn join_filters() {
+/// The options with their values, and the filters.
+pub(crate) fn arguments() -> (Vec<OsString>, Vec<OsString>) {
     let (mut options, mut filters) = (Vec::<OsString>::new(), Vec::new());
     let mut arguments = env::args_os().skip(1);
     while let Some(argument) = arguments.next() {
@@ -61,6 +69,13 @@ fn join_filters() {
             filters.push(argument);
         }
     }
+    (options, filters)
+}
+
+/// Turns `floor log` into `floor|log`. criterion takes only one filter, and reads the command line itself, so the program
+/// replaces itself with one that has the new arguments.
+fn join_filters() {
+    let (options, filters) = arguments();
     if filters.len() < 2 {
         return;
     }

@@ -7,8 +7,8 @@ use leasehold_node::exit::Failure;
 use leasehold_testbed::testbed::{LocalServers, free_addresses};
 use spec::SERVERS_MAX;
 
-use crate::disk;
 use crate::servers::Setup;
+use crate::{disk, harness};
 
 const SERVERS: &str = "LEASEHOLD_BENCH_SERVERS";
 const SETTINGS: &str = "LEASEHOLD_BENCH_SETTINGS";
@@ -16,6 +16,8 @@ const SETTINGS: &str = "LEASEHOLD_BENCH_SETTINGS";
 const RESERVED: [&str; 6] = ["cluster", "founders", "groups", "insecure", "memory_log", "server"];
 
 pub(crate) struct Options {
+    /// Without a filter, only the rows of one setup are measured.
+    pub(crate) has_all_rows: bool,
     /// None for the default sizes.
     pub(crate) servers: Option<u8>,
     /// Each value is a whole number or a boolean.
@@ -27,7 +29,10 @@ impl Options {
     pub(crate) fn from_environment() -> Result<Self, Failure> {
         let servers = variable(SERVERS)?.as_deref().map(parse_servers).transpose()?;
         let settings = variable(SETTINGS)?.as_deref().map(parse_settings).transpose()?.unwrap_or_default();
-        let options = Self { servers, settings };
+        let (flags, filters) = harness::arguments();
+        let has_all_rows =
+            !filters.is_empty() || flags.iter().any(|flag| flag == "--list" || flag == "--test");
+        let options = Self { has_all_rows, servers, settings };
         if !options.settings.is_empty() {
             options.sizes().into_iter().try_for_each(|servers| options.check(servers))?;
             // The rows keep their names, so that `--baseline` can compare two sets of settings.
@@ -47,11 +52,16 @@ impl Options {
     }
 
     fn sizes(&self) -> Vec<u8> {
-        self.servers.map_or_else(|| vec![3, 5], |servers| vec![servers])
+        self.servers
+            .map_or_else(|| if self.has_all_rows { vec![3, 5] } else { vec![3] }, |servers| vec![servers])
     }
 
     pub(crate) fn setups(&self) -> impl Iterator<Item = Setup> {
-        self.sizes().into_iter().flat_map(|servers| [false, true].map(|has_keys| Setup { servers, has_keys }))
+        let all = self
+            .sizes()
+            .into_iter()
+            .flat_map(|servers| [false, true].map(|has_keys| Setup { servers, has_keys }));
+        all.filter(|setup| self.has_all_rows || setup.has_keys)
     }
 
     /// The servers' settings. A row's own win over those of the environment.
