@@ -58,7 +58,7 @@ criterion() (
     bench "${brief[@]}" --save-baseline first
     grep -q 'updates, 64 clients' "$CRITERION_HOME/report/index.html" || fail "the report does not list the benchmark"
     said=$(LEASEHOLD_BENCH_DATA=/dev/shm bench "${brief[@]}" --baseline first 2>&1)
-    for expected in thrpt: change: '/dev/shm is in memory'; do
+    for expected in thrpt: change: 'operations a second' report/index.html '/dev/shm is in memory'; do
         grep -q "$expected" <<<"$said" || fail "a run in memory against a baseline does not say '$expected': $said"
     done
 
@@ -121,7 +121,7 @@ peers() {
         exec cargo run --release --locked --quiet -p benches -- peers "$@"
     fi
 
-    systems=leasehold,leasehold-keys,openraft,omnipaxos
+    systems=leasehold,leasehold-keys,leasehold-map,openraft,omnipaxos
     if command -v etcd >/dev/null; then
         systems+=,etcd
     else
@@ -143,7 +143,7 @@ peers() {
         jq -e "$2" "$out/peers.json" >/dev/null || fail "peers.json: not true that $1"
     }
     whole "it is schema 1 of peers" '.schema == 1 and .command == "peers"'
-    whole "every system did every work, but that omnipaxos replaces nobody" '(.results | length) == 10 * (.systems | length) - 1'
+    whole "every system did every work, but that omnipaxos and the map on Leasehold replace nobody" '(.results | length) == 10 * (.systems | length) - 2'
     whole "every system updates and reads" 'all(.results[] | select(.longest_pause_ms == null); .ops_per_s.median > 0 and .p99_us.median > 0)'
     whole "every system serves its clients before its leader fails" \
         'all(.results[] | select(.longest_pause_ms != null) | .rounds[]; (.per_100_ms[:10] | add) > 0)'

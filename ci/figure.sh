@@ -63,7 +63,7 @@ first-bench() {
 
 cluster() {
     rm -rf "$target/criterion"
-    cargo bench --locked -p cluster-bench >&2
+    cargo bench --locked -p cluster-bench -- cluster >&2
     for row in "$target"/criterion/cluster/*/*/new; do
         jq --slurp add "$row"/{benchmark,estimates}.json
     done | tables cluster --slurp
@@ -84,7 +84,8 @@ compare() {
 }
 
 peers() {
-    compare peers --rounds 5 --seconds 3 --warm-up 1 --work updates,reads,cold-start --only leasehold,leasehold-network,etcd,openraft,omnipaxos
+    compare peers --rounds 5 --seconds 2 --warm-up 0.5 --work updates,reads \
+        --only leasehold,leasehold-network,leasehold-map,openraft,leasehold-map-single,openraft-single,etcd,omnipaxos
     cp "$raw/peers/updates.svg" docs/measurements
 }
 

@@ -36,15 +36,21 @@ def like($run; $system): . as $it | first($run.results[] | select([.system, .wor
 # A table for each figure.
 def peers:
     . as $run
-    | def name: {leasehold: "Leasehold", "leasehold-keys": "encrypted", "leasehold-network": "encrypted, 1,200 B"}[.name] // "\(.name) \(.version | split(" ")[0] | rtrimstr(","))";
+    | def name: (.version | split(" ")[0] | rtrimstr(",")) as $version
+          | {leasehold: "store", "leasehold-keys": "store, encrypted", "leasehold-network": "store, encrypted, 1,200 B"}[.name]
+            // (.name | sub("leasehold-map"; "Leasehold") | sub("(?<it>-single)?$"; " \($version)\(if .it then ", single calls" else "" end)"));
+      def on_leasehold: {openraft: "leasehold-map", "openraft-single": "leasehold-map-single"}[.];
       def table($title; $systems; cell):
-          header([$title, "clients", ($systems[] | name)]),
-          (.results[] | select(.system == "leasehold") | [work, (.clients | whole), (like($run; $systems[].name) | if . then cell else null end)] | row);
+          [.results[] | select(.system == "leasehold")] as $works
+          | header([$title, ($works[] | "\(work), \(.clients | whole)")]),
+            ($systems[] | .name as $system | [name, ($works[] | like($run; $system) | if . then cell else null end)] | row);
+      def ratios($title; $systems; ours):
+          select($systems != []) | table($title; $systems; . as $other | like($run; .system | ours) | over($other; .ops_per_s)), "";
       if .results[0].longest_pause_ms then table("pause, ms"; .systems; [.rounds[].longest_pause_ms] | spread(whole))
       else table("operations a second"; .systems; [.rounds[].ops_per_s] | spread(whole)), "",
-           table("Leasehold's rate over theirs"; .systems[1:]; . as $other | like($run; "leasehold") | over($other; .ops_per_s)), "",
-           table("99th percentile, ms"; .systems; [.rounds[].latency_us.p99 / 1000] | spread(decimals(1))), "",
-           table("processor time, µs"; .systems; [.rounds[].processor_us] | spread(decimals(1)))
+           ratios("the map on Leasehold over"; [.systems[] | select(.name | on_leasehold | IN($run.systems[].name))]; on_leasehold),
+           ratios("the store over"; [.systems[] | select(.name | startswith("leasehold") | not)]; "leasehold"),
+           table("99th percentile, ms / processor time, µs"; .systems; "\(.p99_us.median / 1000 | decimals(1))/\(.processor_us.median | decimals(1))")
       end;
 
 # Runs of `benches peers --baseline`, each with two systems.

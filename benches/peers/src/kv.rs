@@ -1,4 +1,4 @@
-//! The state machine of every peer: keys and values, in memory.
+//! The clients' updates, and the state machine of `peer-omnipaxos`: keys and values, in memory.
 
 use std::collections::BTreeMap;
 

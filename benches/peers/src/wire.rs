@@ -1,4 +1,4 @@
-//! The client protocol of `peer-openraft` and `peer-omnipaxos`: length-prefixed frames over TCP. Any number of clients share
+//! The client protocol of `peer-map` and `peer-omnipaxos`: length-prefixed frames over TCP. Any number of clients share
 //! a connection. Responses arrive in any order, each with its request's number.
 
 use crate::kv::Put;

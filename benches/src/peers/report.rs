@@ -46,8 +46,10 @@ struct Row<'a> {
     work: &'a Work,
     system: System,
     outcomes: Vec<&'a Outcome>,
-    /// The factor by which Leasehold is better, from figures of the same round.
+    /// The factor by which Leasehold's store is better, from figures of the same round.
     ratio: Option<f64>,
+    /// The same factor for this system's own program with Leasehold as its library.
+    library_ratio: Option<f64>,
 }
 
 /// Median, least and greatest of some figures.
@@ -118,12 +120,20 @@ impl Report {
 
     fn row<'a>(&'a self, work: &'a Work, system: System) -> Row<'a> {
         let outcomes = self.of(work, system).map(|measurement| &measurement.outcome).collect();
-        let ratios = self.of(work, system).filter_map(|measurement| {
-            let base = self.of(work, BASE).find(|base| base.round == measurement.round)?;
-            times_as_good(work.kind, &base.outcome, &measurement.outcome)
-        });
-        let ratio = if system == BASE { None } else { Spread::of(ratios).map(|spread| spread.median) };
-        Row { work, system, outcomes, ratio }
+        let ratio_of = |ours: System| {
+            let ratios = self.of(work, system).filter_map(|measurement| {
+                let base = self.of(work, ours).find(|base| base.round == measurement.round)?;
+                times_as_good(work.kind, &base.outcome, &measurement.outcome)
+            });
+            Spread::of(ratios).filter(|_| system != ours).map(|spread| spread.median)
+        };
+        Row {
+            work,
+            system,
+            outcomes,
+            ratio: ratio_of(BASE),
+            library_ratio: system.on_leasehold().and_then(ratio_of),
+        }
     }
 
     fn of<'a>(&'a self, work: &'a Work, system: System) -> impl Iterator<Item = &'a Measurement> {
@@ -221,7 +231,8 @@ impl Report {
             "p99, µs",
             "p99.9, µs",
             "CPU, µs",
-            "LEASEHOLD IS",
+            "OUR STORE IS",
+            "THE MAP ON LEASEHOLD IS",
         ]);
         for column in table.column_iter_mut().skip(2) {
             column.set_cell_alignment(CellAlignment::Right);
@@ -256,15 +267,17 @@ impl Report {
     }
 }
 
-/// A sentence that lists where Leasehold loses to another system.
+/// A sentence that lists where the store, or the map on Leasehold, loses to another system.
 fn verdict(rows: &[Row<'_>]) -> String {
-    let worse: Vec<_> = rows
-        .iter()
-        .filter(|row| !row.system.authenticated() && row.ratio.is_some_and(|ratio| ratio < 1.0))
+    let others =
+        || rows.iter().filter(|row| !row.system.authenticated() && !row.system.is_map_on_leasehold());
+    let ratios = |row: &Row<'_>| row.ratio.into_iter().chain(row.library_ratio);
+    let worse: Vec<_> = others()
+        .filter(|row| ratios(row).any(|ratio| ratio < 1.0))
         .map(|row| format!("{} ({})", row.system.name(), row.work.name()))
         .collect();
-    match (worse.is_empty(), rows.iter().any(|row| row.ratio.is_some())) {
-        (_, false) => "Nothing was compared.".into(),
+    match (worse.is_empty(), others().flat_map(ratios).next().is_some()) {
+        (_, false) => "Leasehold was compared with no other system.".into(),
         (true, true) => "Leasehold is at least as fast as each of them everywhere.".into(),
         (false, true) => format!("Leasehold is slower than {}.", worse.join(", ")),
     }
@@ -284,7 +297,7 @@ impl Row<'_> {
         Spread::of(self.outcomes.iter().filter_map(|outcome| outcome.processor_us))
     }
 
-    fn cells(&self, first: bool) -> [String; 10] {
+    fn cells(&self, first: bool) -> [String; 11] {
         let figure = self.figure().expect("a row has an outcome");
         let latency = |quantile| match self.work.kind {
             Kind::FailOver | Kind::Standstill | Kind::Syncs => String::new(),
@@ -307,6 +320,7 @@ impl Row<'_> {
             latency(P999),
             self.processor().map_or(String::new(), |it| format!("{:.1}", it.median)),
             self.ratio.map_or(String::new(), |ratio| format!("{ratio:.2} times as fast")),
+            self.library_ratio.map_or(String::new(), |ratio| format!("{ratio:.2} times as fast")),
         ]
     }
 
@@ -326,6 +340,7 @@ impl Row<'_> {
             "syncs_per_update": Spread::of(syncs).map(Spread::object),
             "processor_us": self.processor().map(Spread::object),
             "leasehold_times_as_fast": self.ratio,
+            "map_on_leasehold_times_as_fast": self.library_ratio,
             "rounds": rounds,
         })
     }

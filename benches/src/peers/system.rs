@@ -27,10 +27,16 @@ pub(super) enum System {
     LeaseholdKeys,
     /// Leasehold as it runs between machines: with keys, and datagrams of 1,200 bytes
     LeaseholdNetwork,
-    /// etcd, as packaged by the distribution
+    /// A bare map on Leasehold, with the program's own group commit
+    LeaseholdMap,
+    /// The same map on Leasehold, with one call for each operation
+    LeaseholdMapSingle,
+    /// The `etcd` in PATH
     Etcd,
-    /// The crate openraft
+    /// The same map on the crate openraft, with the program's own group commit
     Openraft,
+    /// The same map on openraft, with one call for each operation
+    OpenraftSingle,
     /// The crate omnipaxos
     Omnipaxos,
     /// The program of --baseline, like `leasehold`
@@ -41,12 +47,15 @@ pub(super) enum System {
 
 impl System {
     /// All but the baselines.
-    pub(super) const ALL: [Self; 6] = [
+    pub(super) const ALL: [Self; 9] = [
         Self::Leasehold,
         Self::LeaseholdKeys,
         Self::LeaseholdNetwork,
-        Self::Etcd,
+        Self::LeaseholdMap,
         Self::Openraft,
+        Self::LeaseholdMapSingle,
+        Self::OpenraftSingle,
+        Self::Etcd,
         Self::Omnipaxos,
     ];
 
@@ -56,7 +65,10 @@ impl System {
             Self::LeaseholdKeys => "leasehold, keys",
             Self::LeaseholdNetwork => "leasehold, keys, 1,200 B",
             Self::Etcd => "etcd",
-            Self::Openraft => "openraft",
+            Self::LeaseholdMap => "map on leasehold",
+            Self::LeaseholdMapSingle => "map on leasehold, single calls",
+            Self::Openraft => "map on openraft",
+            Self::OpenraftSingle => "map on openraft, single calls",
             Self::Omnipaxos => "omnipaxos",
             Self::Baseline => "baseline",
             Self::BaselineNetwork => "baseline, keys, 1,200 B",
@@ -67,8 +79,35 @@ impl System {
         matches!(self, Self::Baseline | Self::BaselineNetwork)
     }
 
-    fn is_peer(self) -> bool {
-        matches!(self, Self::Etcd | Self::Openraft | Self::Omnipaxos)
+    /// Which program runs under the peers' load; none for Leasehold's store, which has its own clients.
+    fn other(self) -> Option<Other> {
+        let map = |library, calls| Some(Other::Map { library, calls });
+        match self {
+            Self::Leasehold
+            | Self::LeaseholdKeys
+            | Self::LeaseholdNetwork
+            | Self::Baseline
+            | Self::BaselineNetwork => None,
+            Self::LeaseholdMap => map("leasehold", "grouped"),
+            Self::LeaseholdMapSingle => map("leasehold", "single"),
+            Self::Openraft => map("openraft", "grouped"),
+            Self::OpenraftSingle => map("openraft", "single"),
+            Self::Etcd => Some(Other::Etcd),
+            Self::Omnipaxos => Some(Other::Omnipaxos),
+        }
+    }
+
+    /// The same program with Leasehold as its library, if this system has another.
+    pub(super) fn on_leasehold(self) -> Option<Self> {
+        match self {
+            Self::Openraft => Some(Self::LeaseholdMap),
+            Self::OpenraftSingle => Some(Self::LeaseholdMapSingle),
+            _ => None,
+        }
+    }
+
+    pub(super) fn is_map_on_leasehold(self) -> bool {
+        matches!(self, Self::LeaseholdMap | Self::LeaseholdMapSingle)
     }
 
     /// Whether its servers and clients authenticate and encrypt their traffic.
@@ -83,14 +122,16 @@ impl System {
             | Self::LeaseholdKeys
             | Self::LeaseholdNetwork
             | Self::Baseline
-            | Self::BaselineNetwork => {
+            | Self::BaselineNetwork
+            | Self::LeaseholdMap
+            | Self::LeaseholdMapSingle => {
                 "its own log in files that are reused or preallocated; one write with O_DSYNC, past the page cache, for all that came in, before every acknowledgement"
             }
             Self::Etcd => {
                 "its own write-ahead log; fdatasync before every acknowledgement, one for all that came in"
             }
-            Self::Openraft => {
-                "a plain log in a file that is filled with zeros and then reused; fdatasync before every acknowledgement; all that came in is one entry of the log"
+            Self::Openraft | Self::OpenraftSingle => {
+                "a plain log in a file that is filled with zeros and then reused; fdatasync before every acknowledgement, one for all that came in"
             }
             Self::Omnipaxos => {
                 "omnipaxos_storage (RocksDB), whose every write is synced; all that came in is one entry of the log"
@@ -101,8 +142,10 @@ impl System {
     /// Whether it supports this workload. In omnipaxos a membership change needs a new log, which is left to the user.
     pub(super) fn can(self, kind: Kind) -> bool {
         match kind {
-            Kind::Replacement => self != Self::Omnipaxos && !self.is_baseline(),
-            Kind::Mixed => !self.is_peer(),
+            Kind::Replacement => {
+                self != Self::Omnipaxos && !self.is_baseline() && !self.is_map_on_leasehold()
+            }
+            Kind::Mixed => self.other().is_none(),
             _ => true,
         }
     }
@@ -114,15 +157,17 @@ impl System {
             | Self::LeaseholdKeys
             | Self::LeaseholdNetwork
             | Self::Baseline
-            | Self::BaselineNetwork => {
+            | Self::BaselineNetwork
+            | Self::LeaseholdMap
+            | Self::LeaseholdMapSingle => {
                 let NodeConfig { lease_ms, window, .. } = NodeConfig::new(0, PathBuf::new(), Vec::new());
                 return format!(
                     "defaults: lease {lease_ms} ms, window {window}; reads by the leader under its lease; UDP"
                 );
             }
             Self::Etcd => "defaults: heartbeat 100 ms, election 1000 ms; reads by ReadIndex; gRPC",
-            Self::Openraft => {
-                "defaults: heartbeat 50 ms, election 150 to 300 ms; reads by ensure_linearizable, shared by those that wait; TCP, bincode"
+            Self::Openraft | Self::OpenraftSingle => {
+                "defaults: heartbeat 50 ms, election 150 to 300 ms; lease reads, checked by the caller; streamed appends; TCP, bincode"
             }
             Self::Omnipaxos => {
                 "tick 10 ms, election timeout 10 ticks; reads are entries of the log, as in its examples; TCP, bincode"
@@ -134,12 +179,14 @@ impl System {
     /// Its version. An installed program is run to find out.
     pub(super) fn version(self) -> Result<String, Failure> {
         match self {
-            Self::Leasehold | Self::LeaseholdKeys | Self::LeaseholdNetwork => {
-                Ok(env!("CARGO_PKG_VERSION").into())
-            }
+            Self::Leasehold
+            | Self::LeaseholdKeys
+            | Self::LeaseholdNetwork
+            | Self::LeaseholdMap
+            | Self::LeaseholdMapSingle => Ok(env!("CARGO_PKG_VERSION").into()),
             Self::Baseline | Self::BaselineNetwork => Ok("(the program of --baseline)".into()),
             Self::Etcd => etcd_version(),
-            Self::Openraft => locked("openraft"),
+            Self::Openraft | Self::OpenraftSingle => locked("openraft"),
             Self::Omnipaxos => Ok(format!(
                 "{}, omnipaxos_storage {}, {}",
                 locked("omnipaxos")?,
@@ -151,15 +198,9 @@ impl System {
 
     /// Starts servers with empty data, runs the workload, and stops them.
     pub(super) fn measure(self, work: &Work, place: &Place) -> Result<Outcome, Failure> {
-        match self {
-            Self::Leasehold
-            | Self::LeaseholdKeys
-            | Self::LeaseholdNetwork
-            | Self::Baseline
-            | Self::BaselineNetwork => ours::measure(work, self, place),
-            Self::Etcd => others::measure(Other::Etcd, work, place),
-            Self::Openraft => others::measure(Other::Openraft, work, place),
-            Self::Omnipaxos => others::measure(Other::Omnipaxos, work, place),
+        match self.other() {
+            None => ours::measure(work, self, place),
+            Some(other) => others::measure(other, work, place),
         }
     }
 }
@@ -178,10 +219,9 @@ fn locked(name: &str) -> Result<String, Failure> {
 fn etcd_version() -> Result<String, Failure> {
     let asked = Command::new(others::ETCD).arg("--version").output().map_err(|error| {
         Failure::usage(format!(
-                "{} cannot be run: {error}. `bash ci/benches.sh peers` installs it (Debian's etcd-server); or leave it out with --only",
-                others::ETCD
-            ),
-        )
+            "{} cannot be run: {error}. `bash ci/benches.sh peers` installs it; or leave it out with --only",
+            others::ETCD
+        ))
     })?;
     let said = String::from_utf8_lossy(&asked.stdout);
     let version = said.lines().find_map(|line| line.strip_prefix("etcd Version: "));
@@ -211,7 +251,7 @@ impl Place {
         fs::create_dir_all(&data).map_err(|error| failed(&data.display().to_string(), &error))?;
         refuse_memory(&data)?;
         let programs = built.join("peers-build");
-        if systems.iter().any(|system| system.is_peer()) {
+        if systems.iter().any(|system| system.other().is_some()) {
             others::build(&programs)?;
         }
         Ok(Self { data, programs, baseline: baseline.map(|it| Path::new(".").join(it)) })

@@ -54,7 +54,9 @@ fn series(rows: &[&Row<'_>], drawn: Drawn) -> Vec<Series> {
         let points = points.filter_map(|row| drawn(row).map(|spread| (x(row), spread)));
         // Nothing at all has no place on a logarithmic axis.
         let points: Vec<_> = points.filter(|(_, spread)| spread.median > 0.0).collect();
-        let mark = if system.authenticated() { Mark::DashesWithDots } else { Mark::LineWithDots };
+        let is_single = matches!(system, System::LeaseholdMapSingle | System::OpenraftSingle);
+        let mark =
+            if system.authenticated() || is_single { Mark::DashesWithDots } else { Mark::LineWithDots };
         let medians = points.iter().map(|(x, spread)| (*x, spread.median)).collect();
         let mut series = Series::new(system.name(), colour(system), mark, medians);
         let low = |spread: &Spread| if spread.min > 0.0 { spread.min } else { spread.median };
@@ -72,7 +74,8 @@ fn colour(system: System) -> Colour {
         | System::Baseline
         | System::BaselineNetwork => Colour::Blue,
         System::Etcd => Colour::Orange,
-        System::Openraft => Colour::Green,
+        System::LeaseholdMap | System::LeaseholdMapSingle => Colour::Pink,
+        System::Openraft | System::OpenraftSingle => Colour::Green,
         System::Omnipaxos => Colour::Violet,
     }
 }

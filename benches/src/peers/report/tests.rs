@@ -103,7 +103,7 @@ fn without_the_base_nothing_is_compared() {
     let mut report = report();
     report.measured.retain(|measurement| measurement.system == System::Etcd);
     report.systems.retain(|(system, _)| *system == System::Etcd);
-    assert!(report.text().ends_with("Nothing was compared."));
+    assert!(report.text().ends_with("Leasehold was compared with no other system."));
 }
 
 #[test]
@@ -122,4 +122,21 @@ fn the_files_have_every_measurement_and_a_line_for_each_system() {
             "{plot}"
         );
     }
+}
+
+#[test]
+fn the_map_on_openraft_is_compared_with_the_map_on_leasehold_that_makes_the_same_calls() {
+    let mut report = report();
+    let work = report.measured[0].work.clone();
+    for (system, rate) in [
+        (System::LeaseholdMap, 900.0),
+        (System::LeaseholdMapSingle, 100.0),
+        (System::Openraft, 300.0),
+        (System::OpenraftSingle, 200.0),
+    ] {
+        report.systems.push((system, "1".into()));
+        report.add(Measurement { round: 0, system, work: work.clone(), outcome: outcome(rate, None) });
+    }
+    assert_eq!(report.rows().iter().filter_map(|row| row.library_ratio).collect::<Vec<_>>(), [3.0, 0.5]);
+    assert!(report.text().contains("slower than map on openraft, single calls (updates"));
 }

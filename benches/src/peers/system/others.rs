@@ -26,11 +26,15 @@ pub(super) const ETCD: &str = "etcd";
 /// The shortest timeout before an operation is retried elsewhere during a fail-over. No election is shorter.
 const ATTEMPT_MIN: Duration = Duration::from_millis(100);
 
-/// A system other than Leasehold.
+/// A system other than Leasehold's store.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Other {
     Etcd,
-    Openraft,
+    /// `peer-map`, with these options.
+    Map {
+        library: &'static str,
+        calls: &'static str,
+    },
     Omnipaxos,
 }
 
@@ -77,7 +81,7 @@ pub(super) fn measure(other: Other, work: &Work, place: &Place) -> Result<Outcom
     let mut servers = Processes::start(other, place)?;
     // etcd and RocksDB take a new file for each part of their logs, so age would give them no better blocks.
     let aged = match other {
-        Other::Openraft => work.age(|load| servers.measure(load, place).map(|it| it.operations)),
+        Other::Map { .. } => work.age(|load| servers.measure(load, place).map(|it| it.operations)),
         Other::Etcd | Other::Omnipaxos => Ok(()),
     };
     aged.and_then(|()| servers.measure(work, place)).map_err(|failure| Failure {
@@ -115,9 +119,9 @@ impl Processes {
         let server = self.children.len();
         let mut command = match self.other {
             Other::Etcd => self.etcd(server),
-            Other::Openraft => {
-                let mut command = self.peer(&place.program("peer-openraft"), server, &self.peers);
-                command.args(["--founders", &FOUNDERS.to_string()]);
+            Other::Map { library, calls } => {
+                let mut command = self.peer(&place.program("peer-map"), server, &self.peers);
+                command.args(["--library", library, "--calls", calls, "--founders", &FOUNDERS.to_string()]);
                 command
             }
             Other::Omnipaxos => self.peer(&place.program("peer-omnipaxos"), server, &self.peers[..FOUNDERS]),

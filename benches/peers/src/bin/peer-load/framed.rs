@@ -1,4 +1,4 @@
-//! Clients of `peer-openraft` and `peer-omnipaxos`: one connection to the leader, which they share.
+//! Clients of `peer-map` and `peer-omnipaxos`: one connection to the leader, which they share.
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};

@@ -79,7 +79,7 @@ struct Arguments {
 enum Protocol {
     /// etcd's gRPC
     Etcd,
-    /// That of `peer-openraft` and `peer-omnipaxos`
+    /// That of `peer-map` and `peer-omnipaxos`
     Framed,
 }
 

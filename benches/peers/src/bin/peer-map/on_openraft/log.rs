@@ -1,9 +1,7 @@
 //! openraft's log: entries in memory, to replicate and apply, and a file that is synced before any acknowledgement.
 //!
-//! The store that is published for openraft (`openraft-rocksstore` 0.9.21) syncs when entries are applied, and not when
-//! they are appended or a vote is cast, so an acknowledged entry can be lost by a majority. This one is durable, and as
-//! fast as we can make it: a thread of its own writes and syncs, whatever came in during the last sync goes into the
-//! next (group commit), and the file is filled with zeros ahead, so that a sync writes no metadata.
+//! openraft leaves the log to its user. This log is as fast as we can make it: a thread of its own writes and syncs, whatever came in
+//! during the last sync goes into the next, and the file is filled with zeros ahead, so that a sync writes no metadata.
 //! Benchmark servers never restart, so the file is never read. When it is full it is written over, as a reused segment would be.
 
 use std::collections::BTreeMap;
@@ -17,28 +15,29 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread;
 
-use openraft::storage::{LogFlushed, RaftLogStorage};
-use openraft::{Entry, LogId, LogState, OptionalSend, RaftLogReader, StorageError, StorageIOError, Vote};
+use openraft::storage::{IOFlushed, RaftLogStorage};
+use openraft::type_config::alias::{EntryOf, LogIdOf, VoteOf};
+use openraft::{LogIdOptionExt, LogState, OptionalSend, RaftLogReader};
 use tokio::sync::oneshot;
 
-use crate::Types;
+use super::Types;
 
 /// The file's size, unless a single write needs more.
 const CHUNK_BYTES: u64 = 64 << 20;
 
 /// The log. Clones share one.
 #[derive(Clone, Debug)]
-pub(crate) struct Log {
+pub(super) struct Log {
     memory: Arc<Mutex<Memory>>,
     writes: Sender<Write>,
 }
 
 #[derive(Default, Debug)]
 struct Memory {
-    entries: BTreeMap<u64, Entry<Types>>,
-    purged: Option<LogId<u64>>,
-    vote: Option<Vote<u64>>,
-    committed: Option<LogId<u64>>,
+    entries: BTreeMap<u64, EntryOf<Types>>,
+    purged: Option<LogIdOf<Types>>,
+    vote: Option<VoteOf<Types>>,
+    committed: Option<LogIdOf<Types>>,
 }
 
 /// Bytes to make durable, and the notification to send afterwards.
@@ -49,11 +48,11 @@ struct Write {
 
 enum Then {
     Tell(oneshot::Sender<io::Result<()>>),
-    Flushed(LogFlushed<Types>),
+    Flushed(IOFlushed<Types>),
 }
 
 impl Log {
-    pub(crate) fn create(directory: &Path) -> io::Result<Self> {
+    pub(super) fn create(directory: &Path) -> io::Result<Self> {
         fs::create_dir_all(directory)?;
         let mut file = Zeroed::create(&directory.join("log"))?;
         let (writes, arrivals) = mpsc::channel();
@@ -66,12 +65,12 @@ impl Log {
     }
 
     /// Returns when the record is on disk.
-    async fn write(&self, record: &impl serde::Serialize) -> Result<(), StorageIOError<u64>> {
+    async fn write(&self, record: &impl serde::Serialize) -> io::Result<()> {
         let (tell, told) = oneshot::channel();
-        let bytes = bincode::serialize(record).map_err(|error| StorageIOError::write(&error))?;
-        let lost = |_| StorageIOError::write(&io::Error::other("the thread that writes has ended"));
-        self.writes.send(Write { bytes, then: Then::Tell(tell) }).map_err(|_| lost(()))?;
-        told.await.map_err(|_| lost(()))?.map_err(|error| StorageIOError::write(&error))
+        let bytes = bincode::serialize(record).map_err(io::Error::other)?;
+        let lost = || io::Error::other("the thread that writes has ended");
+        self.writes.send(Write { bytes, then: Then::Tell(tell) }).map_err(|_| lost())?;
+        told.await.map_err(|_| lost())?
     }
 }
 
@@ -94,7 +93,7 @@ fn write_all(file: &mut Zeroed, arrivals: &Receiver<Write>) {
                     // The caller may have stopped waiting.
                     let _ = tell.send(result);
                 }
-                Then::Flushed(flushed) => flushed.log_io_completed(result),
+                Then::Flushed(flushed) => flushed.io_completed(result),
             }
         }
     }
@@ -143,15 +142,19 @@ impl RaftLogReader<Types> for Log {
     async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: RB,
-    ) -> Result<Vec<Entry<Types>>, StorageError<u64>> {
+    ) -> io::Result<Vec<EntryOf<Types>>> {
         Ok(self.memory().entries.range(range).map(|(_, entry)| entry.clone()).collect())
+    }
+
+    async fn read_vote(&mut self) -> io::Result<Option<VoteOf<Types>>> {
+        Ok(self.memory().vote)
     }
 }
 
 impl RaftLogStorage<Types> for Log {
     type LogReader = Self;
 
-    async fn get_log_state(&mut self) -> Result<LogState<Types>, StorageError<u64>> {
+    async fn get_log_state(&mut self) -> io::Result<LogState<Types>> {
         let memory = self.memory();
         let last = memory.entries.values().next_back().map(|entry| entry.log_id);
         Ok(LogState { last_purged_log_id: memory.purged, last_log_id: last.or(memory.purged) })
@@ -161,54 +164,49 @@ impl RaftLogStorage<Types> for Log {
         self.clone()
     }
 
-    async fn save_vote(&mut self, vote: &Vote<u64>) -> Result<(), StorageError<u64>> {
+    async fn save_vote(&mut self, vote: &VoteOf<Types>) -> io::Result<()> {
         self.write(vote).await?;
         self.memory().vote = Some(*vote);
         Ok(())
     }
 
-    async fn read_vote(&mut self) -> Result<Option<Vote<u64>>, StorageError<u64>> {
-        Ok(self.memory().vote)
-    }
-
-    async fn save_committed(&mut self, committed: Option<LogId<u64>>) -> Result<(), StorageError<u64>> {
+    async fn save_committed(&mut self, committed: Option<LogIdOf<Types>>) -> io::Result<()> {
         self.memory().committed = committed;
         Ok(())
     }
 
-    async fn read_committed(&mut self) -> Result<Option<LogId<u64>>, StorageError<u64>> {
+    async fn read_committed(&mut self) -> io::Result<Option<LogIdOf<Types>>> {
         Ok(self.memory().committed)
     }
 
-    async fn append<I>(&mut self, entries: I, callback: LogFlushed<Types>) -> Result<(), StorageError<u64>>
+    async fn append<I>(&mut self, entries: I, callback: IOFlushed<Types>) -> io::Result<()>
     where
-        I: IntoIterator<Item = Entry<Types>> + OptionalSend,
+        I: IntoIterator<Item = EntryOf<Types>> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
         let mut bytes = Vec::new();
         {
             let mut memory = self.memory();
             for entry in entries {
-                bincode::serialize_into(&mut bytes, &entry)
-                    .map_err(|error| StorageIOError::write_logs(&error))?;
+                bincode::serialize_into(&mut bytes, &entry).map_err(io::Error::other)?;
                 memory.entries.insert(entry.log_id.index, entry);
             }
         }
         if let Err(mpsc::SendError(Write { then: Then::Flushed(callback), .. })) =
             self.writes.send(Write { bytes, then: Then::Flushed(callback) })
         {
-            callback.log_io_completed(Err(io::Error::other("the thread that writes has ended")));
+            callback.io_completed(Err(io::Error::other("the thread that writes has ended")));
         }
         Ok(())
     }
 
-    async fn truncate(&mut self, log_id: LogId<u64>) -> Result<(), StorageError<u64>> {
-        self.write(&log_id).await?;
-        self.memory().entries.split_off(&log_id.index);
+    async fn truncate_after(&mut self, last: Option<LogIdOf<Types>>) -> io::Result<()> {
+        self.write(&last).await?;
+        self.memory().entries.split_off(&last.next_index());
         Ok(())
     }
 
-    async fn purge(&mut self, log_id: LogId<u64>) -> Result<(), StorageError<u64>> {
+    async fn purge(&mut self, log_id: LogIdOf<Types>) -> io::Result<()> {
         let mut memory = self.memory();
         memory.purged = Some(log_id);
         memory.entries = memory.entries.split_off(&(log_id.index + 1));
