@@ -1,4 +1,4 @@
-# What every script in ci/ begins with: `source "$(dirname "$0")/env.sh"`. Not to be run by itself.
+# What every script in ci/ sources first. Not to be run by itself.
 #
 # Goes to the root of the repository, sets what cargo needs, and provides `need` and `need_component`, which
 # install what a new machine lacks where they can, and otherwise say what to install.
@@ -10,7 +10,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 export WHOLE_TESTS=1
 export CARGO_TERM_COLOR="${CARGO_TERM_COLOR:-auto}"
 export RUST_BACKTRACE="${RUST_BACKTRACE:-1}"
-# The solvers that ci/test.sh installs. Tests that need another are ignored if it is missing.
+# The solvers that ci/build/test.sh installs. Tests that need another are ignored if it is missing.
 export SOLVERS_REQUIRED="${SOLVERS_REQUIRED:-z3}"
 
 fail() {
@@ -104,7 +104,7 @@ step() {
 }
 
 # steps NAME...: runs ci/NAME.sh for each, tells how long each took, and at the end which failed. Ends with the
-# summary lines of the tests. A name can be followed by options: 'model prove --both'.
+# summary lines of the tests. A name can be followed by options: 'model/model prove --both'.
 steps() {
     local name begun failures=() results=() log
     log=$(mktemp)
@@ -114,9 +114,9 @@ steps() {
         echo "==> $name"
         begun=$SECONDS
         if step "$name" "$log"; then
-            results+=("$(printf '%-20s ok      %5d s' "$name" $((SECONDS - begun)))")
+            results+=("$(printf '%-26s ok      %5d s' "$name" $((SECONDS - begun)))")
         else
-            results+=("$(printf '%-20s FAILED  %5d s' "$name" $((SECONDS - begun)))")
+            results+=("$(printf '%-26s FAILED  %5d s' "$name" $((SECONDS - begun)))")
             failures+=("$name")
         fi
         echo "${results[-1]}"

@@ -136,7 +136,7 @@ class Table(unittest.TestCase):
 
     def test_an_edit_makes_those_pieces_stale_that_run_the_code(self):
         of_protocol, of_servers = {"check", "proof", "seeds"}, {"test", "operate", "storm-keys"}
-        self.assertLessEqual(of_protocol | of_servers, self.affected("spec/src/lease.rs"))
+        self.assertLessEqual(of_protocol | of_servers, self.affected("spec/src/paxos/lease.rs"))
         self.assertEqual(self.affected("impl/node/src/frontend/redis.rs") & (of_protocol | of_servers), of_servers)
 
     def test_the_evidence_page_names_only_pieces_that_exist(self):

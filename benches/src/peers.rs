@@ -26,7 +26,7 @@ use work::{KEYS, Kind, Work};
 
 const EXAMPLES: &str = "\
 Examples:
-  bash ci/benches.sh peers                                          install and build the peers, and run a short round
+  bash ci/measure/benches.sh peers                                          install and build the peers, and run a short round
   cargo run --release -p benches -- peers                           five rounds, over an hour
   cargo run --release -p benches -- peers --quick                   one short round, as a smoke test
   cargo run --release -p benches -- peers --only leasehold,etcd --rounds 3

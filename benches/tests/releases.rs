@@ -1,4 +1,4 @@
-//! The command lines of every release keep working. `golden/COMMIT/` holds what `ci/releases.sh record` took from each.
+//! The command lines of every release keep working. `golden/COMMIT/` holds what `ci/release/releases.sh record` took from each.
 
 #[path = "../../impl/tests/releases/command_lines.rs"]
 mod command_lines;

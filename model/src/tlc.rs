@@ -25,7 +25,7 @@ pub struct Shared {
     pub reductions: Reductions,
     /// Its configuration file in `spec/tla`.
     pub configuration: &'static str,
-    /// Whether TLC takes so long for it that `ci/tlc.sh` leaves it out.
+    /// Whether TLC takes so long for it that `ci/model/tlc.sh` leaves it out.
     pub long: bool,
 }
 
@@ -37,7 +37,7 @@ pub struct Replacement {
     pub operator: Option<&'static str>,
     /// The scope that shows it.
     pub scope: &'static str,
-    /// Whether TLC takes so long for it that `ci/tlc.sh` leaves it out.
+    /// Whether TLC takes so long for it that `ci/model/tlc.sh` leaves it out.
     pub long: bool,
 }
 

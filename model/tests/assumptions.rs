@@ -1,4 +1,4 @@
-//! What the search assumes of the handlers is audited. The cases that need changed handlers are in `ci/planted-handlers`.
+//! What the search assumes of the handlers is audited. The cases that need changed handlers are in `ci/model/planted-handlers`.
 
 use std::collections::HashSet;
 use std::mem::discriminant;

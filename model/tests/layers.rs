@@ -105,6 +105,23 @@ fn a_module_knows_only_lower_layers() {
     }
 }
 
+/// The handlers are methods of one `Replica`, and call each other. The layers below and above them know only lower layers.
+#[test]
+fn the_types_and_rules_of_spec_import_no_handler() {
+    let layer = |module: &Module| match module[0].as_str() {
+        "types" => 0,
+        "rules" => 1,
+        "record" => 2,
+        "replica" | "paxos" | "extensions" => 3,
+        "integrity" => 4,
+        _ => 5,
+    };
+    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/../spec/src");
+    let graph = graph(source, &["crate"]);
+    let upwards: Vec<_> = edges(&graph).filter(|(from, to)| layer(from) < layer(to)).collect();
+    assert!(upwards.is_empty(), "{upwards:?}");
+}
+
 #[test]
 fn the_simulator_stands_on_its_hardware_and_the_kit_on_top() {
     let layers =
@@ -141,10 +158,21 @@ fn a_cycle_is_seen_though_it_passes_through_a_submodule() {
     assert_eq!(cycles(&graph(&[("admin", "client::store"), ("admin::survey", "client")])), [""; 0]);
 }
 
+/// The folders of the engine's `server` sort files by subject, and are no layers. So each file in them counts by itself.
+fn without_subject(module: &Module) -> Module {
+    match &module[..] {
+        [server, subject, file, rest @ ..] if server == "server" => {
+            [&[server.clone(), format!("{subject}/{file}")], rest].concat()
+        }
+        _ => module.clone(),
+    }
+}
+
 /// The dependencies that are part of a cycle. Seen from outside, a module and its submodules are one: a dependency counts between
 /// the two siblings that hold its ends.
 fn cycles(files: &Graph) -> Vec<String> {
     let siblings = |from: &Module, to: &Module| {
+        let (from, to) = (&without_subject(from), &without_subject(to));
         let length = from.iter().zip(to).take_while(|(one, other)| one == other).count() + 1;
         (from[..length].to_vec(), to[..length].to_vec())
     };
@@ -171,14 +199,17 @@ fn cycles(files: &Graph) -> Vec<String> {
 /// The tests of a file that no `mod` names would never run, and nobody would notice.
 #[test]
 fn every_file_of_tests_belongs_to_their_program() {
-    for tests in
-        [concat!(env!("CARGO_MANIFEST_DIR"), "/tests"), concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/tests")]
+    let subjects =
+        ["cluster", "commands", "embedding", "store"].map(|it| (format!("../impl/tests/{it}"), ".rs"));
+    for (tests, index) in
+        [("tests".into(), "/main.rs"), ("../impl/tests".into(), "/main.rs")].into_iter().chain(subjects)
     {
-        let program = fs::read_to_string(Path::new(tests).join("main.rs")).expect("it is there");
+        let tests = &format!("{}/{tests}", env!("CARGO_MANIFEST_DIR"));
+        let program = fs::read_to_string(format!("{tests}{index}")).expect("it is there");
         for entry in fs::read_dir(tests).expect("it is there") {
             let file = entry.expect("it is listed").file_name().to_string_lossy().into_owned();
             let Some(module) = file.strip_suffix(".rs").filter(|&module| module != "main") else { continue };
-            assert!(program.contains(&format!("\nmod {module};")), "{tests}/main.rs lacks `mod {module};`");
+            assert!(program.contains(&format!("\nmod {module};")), "{tests}{index} lacks `mod {module};`");
         }
     }
 }

@@ -67,7 +67,7 @@ fn every_file_is_built_in_and_well_formed() {
 }
 
 #[test]
-#[ignore = "minutes: `ci/model.sh necessity` runs it"]
+#[ignore = "minutes: `ci/model/model.sh necessity` runs it"]
 fn every_guard_every_invariant_and_every_axiom_is_needed_and_every_action_can_happen() {
     let z3 = solver(Kind::Z3);
     let machines = machines().unwrap_or_else(|wrong| panic!("{wrong}"));

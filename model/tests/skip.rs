@@ -38,7 +38,7 @@ fn a_check_without_refinement_has_a_scope_for_every_harmful_variant() {
 }
 
 #[test]
-#[ignore = "it takes minutes: ci/model.sh unrefined runs it"]
+#[ignore = "it takes minutes: ci/model/model.sh unrefined runs it"]
 fn each_listed_variant_does_harm_in_its_listed_scope() {
     for (variant, scope) in listed().into_iter().filter(|&(_, scope)| scope != "-") {
         // With a clock that is set back, one server has endless states, which only the plain search takes in order.

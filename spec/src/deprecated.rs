@@ -2,16 +2,15 @@
 //!
 //! That release also called the handlers one by one. Those that [`Replica::step`] calls are therefore public, but hidden.
 
-use crate::command::Value;
-use crate::config::{Config, ConfigError};
-use crate::disk_loss::DiskLoss;
-use crate::effect::Effects;
-use crate::message::Message;
 use crate::record::Durable;
 use crate::replica::Replica;
 use crate::rules::Rules;
-use crate::time::LocalTime;
-use crate::view::ServerId;
+use crate::types::command::Value;
+use crate::types::config::{Config, ConfigError};
+use crate::types::effect::Effects;
+use crate::types::message::{DiskLoss, Message};
+use crate::types::time::LocalTime;
+use crate::types::view::ServerId;
 
 #[doc(hidden)]
 #[deprecated(note = "renamed to `DiskLoss`")]

@@ -10,15 +10,15 @@ use core::fmt::Debug;
 
 use serde::{Deserialize, Serialize};
 
-use crate::command::{Command, Value};
-use crate::disk_loss::Incarnation;
-use crate::history::{History, Slot};
-use crate::membership::Epoch;
 use crate::rules::{Paxos, Rules};
-use crate::session::Sessions;
-use crate::snapshot::Snapshot;
-use crate::time::Span;
-use crate::view::{ServerId, View};
+use crate::types::command::{Command, Value};
+use crate::types::history::{History, Slot};
+use crate::types::incarnation::Incarnation;
+use crate::types::membership::Epoch;
+use crate::types::session::Sessions;
+use crate::types::snapshot::Snapshot;
+use crate::types::time::Span;
+use crate::types::view::{ServerId, View};
 
 /// One change of durable state.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -193,7 +193,7 @@ impl<V: Value> FromIterator<Record<V>> for Durable<V> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::view::ServerId;
+    use crate::types::view::ServerId;
 
     const VIEW: View = View::new(3, ServerId(1));
 

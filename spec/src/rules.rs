@@ -1,4 +1,4 @@
-//! The decisions on which the protocol's safety rests, on one page. Three things are decided elsewhere: which messages wait for
+//! The decisions on which the protocol's safety rests, one function each. Three things are decided elsewhere: which messages wait for
 //! the disk (where each is sent), who may send what (`may_send` in `replica.rs`), and what a start finds on its disk (the
 //! [caller's contract](crate#the-contract-with-the-caller)).
 //!
@@ -41,16 +41,16 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use crate::command::{Command, Value};
-use crate::config::Config;
-use crate::disk_loss::Incarnation;
-use crate::history::Slot;
-use crate::lease::Grant;
-use crate::membership::{Epoch, Membership};
-use crate::message::Report;
-use crate::report::Slots;
-use crate::time::{LocalTime, Span};
-use crate::view::{ServerId, ServerSet, View};
+use crate::types::command::{Command, Value};
+use crate::types::config::Config;
+use crate::types::grant::Grant;
+use crate::types::history::Slot;
+use crate::types::incarnation::Incarnation;
+use crate::types::membership::{Epoch, Membership};
+use crate::types::message::Report;
+use crate::types::slots::Slots;
+use crate::types::time::{LocalTime, Span};
+use crate::types::view::{ServerId, ServerSet, View};
 
 /// The two phases of Paxos, whose quorums must intersect.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]

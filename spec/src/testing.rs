@@ -6,16 +6,16 @@ use core::fmt::Debug;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::command::{Command, SessionId, Update};
-use crate::config::Config;
-use crate::effect::{Effect, Effects, Timer, When};
-use crate::history::Slot;
-use crate::message::{Message, Report};
 use crate::record::Durable;
 use crate::replica::Replica;
 use crate::rules::Paxos;
-use crate::time::{LocalTime, Span};
-use crate::view::{ServerId, View};
+use crate::types::command::{Command, SessionId, Update};
+use crate::types::config::Config;
+use crate::types::effect::{Effect, Effects, Timer, When};
+use crate::types::history::Slot;
+use crate::types::message::{Message, Report};
+use crate::types::time::{LocalTime, Span};
+use crate::types::view::{ServerId, View};
 
 /// The server under test, and the other two of its group.
 pub(crate) const ME: ServerId = ServerId(0);

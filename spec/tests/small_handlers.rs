@@ -1,4 +1,4 @@
-//! The cases of the small handlers that the default check does not reach. `ci/coverage.toml` lists them.
+//! The cases of the small handlers that the default check does not reach. `ci/model/coverage.toml` lists them.
 
 use spec::internal::apply::{Applier, Directory, Opened, Refusal, Step, Trust};
 use spec::internal::checkpoint::replay;

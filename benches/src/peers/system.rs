@@ -219,7 +219,7 @@ fn locked(name: &str) -> Result<String, Failure> {
 fn etcd_version() -> Result<String, Failure> {
     let asked = Command::new(others::ETCD).arg("--version").output().map_err(|error| {
         Failure::usage(format!(
-            "{} cannot be run: {error}. `bash ci/benches.sh peers` installs it; or leave it out with --only",
+            "{} cannot be run: {error}. `bash ci/measure/benches.sh peers` installs it; or leave it out with --only",
             others::ETCD
         ))
     })?;

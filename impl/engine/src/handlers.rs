@@ -4,7 +4,7 @@
 //! that variant's faults at the handler boundary, to show which variants can be detected from outside (the example `detection`). The
 //! variant is chosen when a server starts.
 
-use spec::internal::{Batch, SendRun, patience};
+use spec::internal::{Batch, SendRun, timeouts};
 use spec::{Command, Config, ConfigError, Durable, Effect, Effects, LocalTime, Slot, Span};
 
 use crate::payload::Payload;
@@ -77,7 +77,7 @@ pub(crate) fn renew(
     now: LocalTime,
 ) -> Vec<Effect<Payload>> {
     let mut effects = Effects::new();
-    spec::internal::under(rules, replica, |replica| patience::renew(replica, patience, now, &mut effects));
+    spec::internal::under(rules, replica, |replica| timeouts::renew(replica, patience, now, &mut effects));
     #[cfg(feature = "variants")]
     return rules.effects(replica, Cause::Other, effects.drain());
     #[cfg(not(feature = "variants"))]

@@ -1,4 +1,4 @@
-//! Data directories, keys, snapshots, exports and traces that a release wrote. `ci/releases/files.py` says how they came about.
+//! Data directories, keys, snapshots, exports and traces that a release wrote. `ci/release/releases/files.py` says how they came about.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

@@ -102,7 +102,7 @@ fn the_one_file_model_finds_the_listed_variants() {
 }
 
 #[test]
-#[ignore = "it takes minutes: ci/model.sh one-file runs it"]
+#[ignore = "it takes minutes: ci/model/model.sh one-file runs it"]
 fn the_one_file_model_finds_every_variant_whose_counterexample_fits_its_bounds() {
     let (mut found, mut missed) = (Vec::new(), Vec::new());
     for variant in variants::catalog() {

@@ -94,7 +94,7 @@ impl Verdicts {
             let Some(Run { setting, steps, fault }) = run else { continue };
             let _ = writeln!(
                 text,
-                "The model '{name}' of spec/src/internal/{handler} violates its claim:\n{claim}.\n\n{setting}\n"
+                "The model '{name}' of spec/src/{handler} violates its claim:\n{claim}.\n\n{setting}\n"
             );
             (1..).zip(steps).for_each(|(number, step)| _ = writeln!(text, "{number:>3}. {step}"));
             let _ = writeln!(text, "\nWhy: {fault}.\n");

@@ -157,7 +157,7 @@ fn panicked(system: &System, run: &Steps) -> Option<String> {
 fn lost_by_checkpoint(system: &System, state: &State) -> Option<String> {
     state.servers().iter().find_map(|&node| {
         let (server, lost) = (node.replica.config().me, internal::lost_by_checkpoint(system, node)?);
-        Some(format!("if server {server} trimmed its log now (spec/src/internal/checkpoint.rs), a restart would change {lost}"))
+        Some(format!("if server {server} trimmed its log now (spec/src/integrity/checkpoint.rs), a restart would change {lost}"))
     })
 }
 
@@ -166,7 +166,7 @@ fn unequal_batch(system: &System, state: &State) -> Option<String> {
     let server = node.replica.config().me;
     let steps: Vec<_> = inputs.iter().map(|&input| words::action(Action::At(server, input))).collect();
     Some(format!(
-        "server {server} would now act otherwise on these inputs in one batch (spec/src/batch.rs) than on one after the other: {}",
+        "server {server} would now act otherwise on these inputs in one batch (spec/src/extensions/batch.rs) than on one after the other: {}",
         steps.join("; ")
     ))
 }

@@ -58,7 +58,7 @@ fn a_search_that_is_killed_three_times_ends_as_an_undisturbed_one() {
 }
 
 #[test]
-#[ignore = "it takes long: ci/distributed.sh"]
+#[ignore = "it takes long: ci/model/distributed.sh"]
 fn so_does_a_deep_scope() {
     assert_survives_three_kills("deep-killed", "five-forgotten", "--checkpoint-every 0.06");
 }
@@ -112,7 +112,7 @@ fn a_violation_is_traced_back_through_a_checkpoint() {
 }
 
 #[test]
-#[ignore = "it waits for the time-out: ci/distributed.sh"]
+#[ignore = "it waits for the time-out: ci/model/distributed.sh"]
 fn a_process_that_falls_silent_stops_the_others() {
     let directory = directory("silent");
     let mut hosts = start_hosts(&directory, 3, "check deep-lease-crash --checkpoint saved");

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::processes::{directory, run, start_hosts, without};
 
-/// The share by which state sets may differ from the published ones, as in `ci/model.sh`. The local search takes them in another order.
+/// The share by which state sets may differ from the published ones, as in `ci/model/model.sh`. The local search takes them in another order.
 const SETS_TOLERANCE: f64 = 0.2;
 
 fn assert_same_figures(test: &str, scopes: &str) {
@@ -55,7 +55,7 @@ fn one_two_and_four_processes_give_the_same_figures() {
 }
 
 #[test]
-#[ignore = "it takes long: ci/distributed.sh"]
+#[ignore = "it takes long: ci/model/distributed.sh"]
 fn so_they_do_in_larger_scopes() {
     assert_same_figures("larger-figures", "agreement members-lease reads replaced out-of-bound");
 }
@@ -81,7 +81,7 @@ fn a_violation_in_any_process_gives_one_short_run() {
 }
 
 #[test]
-#[ignore = "it takes long: ci/distributed.sh"]
+#[ignore = "it takes long: ci/model/distributed.sh"]
 fn one_two_and_four_processes_find_ten_variants() {
     let names = [
         "thesis-quorum-half",

@@ -71,7 +71,7 @@ fn the_reports_keep_their_keys() {
         }
     }
     facts.note_json("replay --itf", &trace);
-    // `ci/distributed.sh short` runs this test with the feature.
+    // `ci/model/distributed.sh short` runs this test with the feature.
     facts.assert_kept_where("reports.txt", |line| {
         cfg!(feature = "distributed") || !line.starts_with("check --processes")
     });

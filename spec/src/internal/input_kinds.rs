@@ -1,17 +1,16 @@
 //! Sorts inputs by kind and by the receiver's role. The model and the simulation both note them, so that a test can find an input which
 //! only servers give.
 
-use crate::command::Command;
-use crate::disk_loss::DiskLoss;
-use crate::effect::Timer;
-use crate::history::Slot;
-use crate::message::Message;
 use crate::replica::{Input, Replica, Role};
+use crate::types::command::Command;
+use crate::types::effect::Timer;
+use crate::types::history::Slot;
+use crate::types::message::{DiskLoss, Message};
 
 /// A kind of input, and a role.
 pub type InputKind = (&'static str, &'static str);
 
-/// The kind of [`renew`](super::patience::renew).
+/// The kind of [`renew`](super::timeouts::renew).
 pub const PATIENT_RENEWAL: InputKind = ("timer Renew, with patience", "leader");
 
 /// The kind of an input that a server is about to take.

@@ -54,7 +54,7 @@ pub(super) fn rocksdb() -> String {
 pub(super) fn build(target: &Path) -> Result<(), Failure> {
     if std::env::var_os(ROCKSDB_LIB_DIR).is_none() && !target.join("release/peer-omnipaxos").exists() {
         eprintln!(
-            "building the peers; RocksDB alone takes a quarter of an hour, and `bash ci/benches.sh peers` uses the distribution's"
+            "building the peers; RocksDB alone takes a quarter of an hour, and `bash ci/measure/benches.sh peers` uses the distribution's"
         );
     }
     let manifest = Path::new(env!("CARGO_MANIFEST_DIR")).join("peers/Cargo.toml");
@@ -69,7 +69,7 @@ pub(super) fn build(target: &Path) -> Result<(), Failure> {
     match built {
         Ok(status) if status.success() => Ok(()),
         Ok(_) => Err(Failure::runtime(
-            "the peers cannot be built; see above. `bash ci/benches.sh peers` installs what they need, and \
+            "the peers cannot be built; see above. `bash ci/measure/benches.sh peers` installs what they need, and \
              benches/peers/README.md says what that is; or leave them out with --only leasehold,leasehold-keys",
         )),
         Err(error) => Err(Failure::runtime(format!("cargo cannot be run: {error}"))),

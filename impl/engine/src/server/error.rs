@@ -5,7 +5,7 @@ use std::io;
 use spec::{ConfigError, Slot};
 use thiserror::Error;
 
-use super::fencing::FencedOff;
+use super::peers::fencing::FencedOff;
 use crate::host::Diverged;
 use crate::reason::Reason;
 use crate::state_machine::NotASnapshot;

@@ -3,13 +3,13 @@
 use leasehold_transport::Network;
 use spec::{Epoch, LocalTime, ServerId, ServerSet, Slot, Span};
 
-use super::execute::Io;
-use super::group::Group;
-use super::group_table::GroupTable;
-use super::mesh::Mesh;
-use super::peers::Peers;
+use super::groups::group::Group;
+use super::groups::group_table::GroupTable;
+use super::groups::survey::Survey;
+use super::peers::mesh::Mesh;
+use super::peers::peer_table::Peers;
+use super::protocol::execute::Io;
 use super::setup::Setup;
-use super::survey::Survey;
 use crate::state_machine::StateMachine;
 use crate::status::{Counters, RecoveryProgress, Standing, Status, Verdict};
 use crate::storage::Storage;
@@ -17,20 +17,20 @@ use crate::telemetry::paths::Paths;
 use crate::telemetry::{GroupReport, Histogram, Report, STALLED_AFTER, Telemetry};
 
 /// A server's parts, at one moment.
-pub(super) struct Reporter<'a, D, N, S> {
-    pub(super) setup: &'a Setup,
-    pub(super) io: &'a Io<D, N>,
-    pub(super) peers: &'a Peers,
-    pub(super) groups: &'a GroupTable<S>,
-    pub(super) survey: &'a Survey,
-    pub(super) mesh: &'a Mesh,
-    pub(super) is_disk_full: bool,
-    pub(super) is_log_gone: bool,
-    pub(super) now: LocalTime,
+pub(crate) struct Reporter<'a, D, N, S> {
+    pub(crate) setup: &'a Setup,
+    pub(crate) io: &'a Io<D, N>,
+    pub(crate) peers: &'a Peers,
+    pub(crate) groups: &'a GroupTable<S>,
+    pub(crate) survey: &'a Survey,
+    pub(crate) mesh: &'a Mesh,
+    pub(crate) is_disk_full: bool,
+    pub(crate) is_log_gone: bool,
+    pub(crate) now: LocalTime,
 }
 
 impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
-    pub(super) fn status(&self, group: u16) -> Option<Status> {
+    pub(crate) fn status(&self, group: u16) -> Option<Status> {
         let Group { replica, host, .. } = self.groups.get(group)?;
         let groups = u16::try_from(self.groups.count()).unwrap_or(u16::MAX);
         let status = Status::of(replica, self.now, self.setup.generation, self.counters(), groups);
@@ -51,7 +51,7 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
         })
     }
 
-    pub(super) fn report(&self, telemetry: &Telemetry) -> Option<Report> {
+    pub(crate) fn report(&self, telemetry: &Telemetry) -> Option<Report> {
         let group = self.groups.first()?;
         let status = self.status(group.id)?;
         Some(Report {
@@ -71,7 +71,7 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
     }
 
     /// The paths to this server, and the transfers from it.
-    pub(super) fn paths(&self) -> Paths {
+    pub(crate) fn paths(&self) -> Paths {
         let (me, mut transfers) = (self.setup.server, Vec::new());
         for group in self.groups.hosted() {
             transfers
@@ -87,11 +87,11 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
     }
 
     /// For how long a sync has been running in the background, if that is too long.
-    pub(super) fn stalled(&self) -> Option<Span> {
+    pub(crate) fn stalled(&self) -> Option<Span> {
         self.io.journal.syncing_since().map(|since| self.now - since).filter(|&took| took >= STALLED_AFTER)
     }
 
-    pub(super) fn groups(&self) -> Vec<GroupReport> {
+    pub(crate) fn groups(&self) -> Vec<GroupReport> {
         self.groups.directory().iter().map(|(id, epoch)| self.group(id, epoch)).collect()
     }
 
@@ -145,12 +145,12 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
 }
 
 /// Recovery progress of the first group that may not vote; none if all may.
-pub(super) fn recovery<S: StateMachine>(groups: &GroupTable<S>) -> Option<RecoveryProgress> {
+pub(crate) fn recovery<S: StateMachine>(groups: &GroupTable<S>) -> Option<RecoveryProgress> {
     groups.hosted().find_map(|group| RecoveryProgress::of(&group.replica))
 }
 
 /// The latency of client updates, over all groups.
-pub(super) fn update_latency<S: StateMachine>(groups: &GroupTable<S>) -> Histogram {
+pub(crate) fn update_latency<S: StateMachine>(groups: &GroupTable<S>) -> Histogram {
     let mut updates = Histogram::default();
     groups.hosted().for_each(|group| updates.add(group.host.waited()));
     updates

@@ -9,7 +9,7 @@ use std::fmt::Debug;
 
 use litemap::LiteMap;
 use spec::internal::input_kinds::{InputKind, PATIENT_RENEWAL, kind_of};
-use spec::internal::{Batch, patience, step_batch, step_reads};
+use spec::internal::{Batch, step_batch, step_reads, timeouts};
 use spec::{
     Command, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Record, Role, ServerId, Slot,
     Span, Timer, When,
@@ -329,7 +329,7 @@ impl ServerRun {
                 Some(reads) => step_reads(&mut group.replica, reads, now, &mut self.effects),
                 None => group.replica.step(input, now, &mut self.effects),
             },
-            (None, Some(until)) => patience::renew(&mut group.replica, until - now, now, &mut self.effects),
+            (None, Some(until)) => timeouts::renew(&mut group.replica, until - now, now, &mut self.effects),
             (Some(send), _) => send.into_iter().for_each(|send| send.list(&mut self.effects)),
         }
         self.list(id);

@@ -1,6 +1,6 @@
 //! Injects faults into clusters of real processes, measures the outages, and checks that the responses are consistent.
 //!
-//! `ci/torture.sh` runs it as root in a private network. It follows the recipes in `recipes.rs`, one per try. With
+//! `ci/cluster/torture.sh` runs it as root in a private network. It follows the recipes in `recipes.rs`, one per try. With
 //! `--minutes`, one cluster must survive a storm of all the faults in `storm/faults.rs`.
 
 mod buffers;

@@ -109,7 +109,7 @@ impl Storm {
         let kinds: Vec<_> = self.kinds.iter().map(|kind| kind.name()).collect();
         let Self { minutes, seed, servers, groups, keys, .. } = self;
         format!(
-            "ci/torture.sh --minutes {minutes} --seed {seed} --servers {servers} --groups {groups} --keys {keys} --faults {}",
+            "ci/cluster/torture.sh --minutes {minutes} --seed {seed} --servers {servers} --groups {groups} --keys {keys} --faults {}",
             kinds.join(",")
         )
     }

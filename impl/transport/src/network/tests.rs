@@ -172,7 +172,7 @@ fn a_socket_on_all_addresses_answers_from_the_one_that_was_asked_and_sees_ipv4_s
 fn what_waited_for_room_leaves_during_a_wait_and_before_what_is_sent_later() {
     let [mut udp, mut other] = [(); 2].map(|()| Udp::bind(([127, 0, 0, 1], 0).into()).unwrap());
     let to = other.address().unwrap();
-    // A loopback device never lacks room. `ci/networks.sh` has a link that does.
+    // A loopback device never lacks room. `ci/cluster/networks.sh` has a link that does.
     assert!(udp.backlog.push(None, to, b"first") && udp.send(to, b"second"));
     udp.wait(Some(Duration::ZERO)).unwrap();
     for length in [5, 6] {

@@ -15,7 +15,7 @@ use super::world::{Decision, Mistake, Probe, Variant, World, require};
 
 pub(super) const DECISION: Decision = Decision {
     name: "applying",
-    handler: "apply.rs",
+    handler: "integrity/apply.rs",
     claim: "every answer, snapshot and backup reflects a prefix of this cluster's log",
     mistakes: &[
         EMPTY_IS_ROUND_ZERO,

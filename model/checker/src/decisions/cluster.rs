@@ -33,7 +33,7 @@ use surroundings::Surroundings;
 
 pub(super) const DECISION: Decision = Decision {
     name: "cluster",
-    handler: "{apply,copies,handover,slow_reads}.rs",
+    handler: "integrity/{apply,copies,handover,slow_reads}.rs",
     claim: "a doubted state stays in, no right copy halts, a read blocks one server, and reads return",
     mistakes: &[
         HEIR_IS_WITNESS,
@@ -111,7 +111,7 @@ fn sample(task: Task<'_>, runs: usize, probes: &[&'static str], run: fn(&mut Clu
             return Explored { incomplete: Some(reason), ..after(seed) };
         }
         let mut cluster = Cluster::new(seed as u64, task.variant());
-        if let Err(panic) = guarded_in("a sampled run of spec/src/internal", || run(&mut cluster)) {
+        if let Err(panic) = guarded_in("a sampled run of spec/src/integrity", || run(&mut cluster)) {
             cluster.around.oracle.fail_always(Run::fault_of(&panic));
         }
         let Surroundings { setting, oracle, .. } = cluster.around;

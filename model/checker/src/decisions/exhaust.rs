@@ -13,7 +13,7 @@ use crate::step::calls::guarded_in;
 
 const CLAIM: &str = "the claim";
 /// Where the watchdog says that a handler hangs.
-const PART: &str = "a model of spec/src/internal";
+const PART: &str = "a model of spec/src/integrity";
 
 /// Explores every state of a world, unless a limit ends the search.
 pub(super) fn explore<W: World>(task: Task<'_>) -> Explored {

@@ -11,7 +11,7 @@ use super::world::{Decision, Mistake, Probe, Variant, World, require};
 
 pub(super) const DECISION: Decision = Decision {
     name: "reads",
-    handler: "read_index.rs",
+    handler: "integrity/read_index.rs",
     claim: "a read at a follower sees all that was acknowledged before it",
     mistakes: &[NUMBERS_SHARED, NUMBERS_RESTART],
     explore: explore::<State>,

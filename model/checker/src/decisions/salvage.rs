@@ -11,7 +11,7 @@ use super::world::{Decision, Mistake, Probe, Variant, World, require};
 
 pub(super) const DECISION: Decision = Decision {
     name: "salvage",
-    handler: "salvage.rs",
+    handler: "integrity/salvage.rs",
     claim: "a salvage that is called complete has every chosen value",
     mistakes: &[NEW_DISK_COUNTS],
     explore: explore::<State>,

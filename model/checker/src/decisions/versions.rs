@@ -12,7 +12,7 @@ use super::world::{Decision, Mistake, Probe, Variant, World, require};
 
 pub(super) const DECISION: Decision = Decision {
     name: "versions",
-    handler: "copies.rs",
+    handler: "integrity/copies.rs",
     claim: "an upgrade or a rollback halts no right copy",
     mistakes: &[VERSION_FORGOTTEN],
     explore: explore::<State>,

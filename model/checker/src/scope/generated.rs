@@ -12,7 +12,7 @@ use super::extra_bound::EXTRA_BOUNDS;
 /// The generated scopes of the default check: those that find most for their time.
 const DEFAULT: &str = include_str!("generated/default.txt");
 
-/// A line for each planned scope that does not count, with the reason. `ci/generated.sh gaps` writes it.
+/// A line for each planned scope that does not count, with the reason. `ci/model/generated.sh gaps` writes it.
 const GAPS: &str = include_str!("generated/gaps.txt");
 
 /// Triples that are too large among fixed members, and not with a swap, whose change takes the place of an update.

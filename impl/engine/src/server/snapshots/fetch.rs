@@ -11,9 +11,9 @@ use crate::payload::Payload;
 use crate::wire::{Edition, SnapshotAsk, SnapshotPiece};
 
 /// How far ahead of the receiver a source sends: the largest congestion window.
-pub(in crate::server) const AHEAD_BYTES_MAX: u64 = 16 << 20;
+pub(crate) const AHEAD_BYTES_MAX: u64 = 16 << 20;
 /// The receiver reports after so many bytes. Releases up to 56a154b send and accept only so many for each request.
-pub(in crate::server) const WINDOW_BYTES: u64 = 64 << 10;
+pub(crate) const WINDOW_BYTES: u64 = 64 << 10;
 /// No more is requested while this many bytes wait for the disk.
 const WAITING_BYTES_MAX: u64 = 64 * WINDOW_BYTES;
 /// It also reports after this time, which costs a source that paces nothing. Any other gets two round trips more.
@@ -26,7 +26,7 @@ const SILENT_ROUND_TRIPS: i64 = 8;
 
 /// What has arrived of a snapshot.
 #[derive(PartialEq, Eq, Debug)]
-pub(in crate::server) enum Received {
+pub(crate) enum Received {
     /// The next bytes. The offset is 0 again if the source has changed to another snapshot.
     Bytes { offset: u64, bytes: Vec<u8> },
     /// All bytes have been handed over, and the fetch is over. They are not checked yet.
@@ -35,12 +35,12 @@ pub(in crate::server) enum Received {
 
 /// The snapshot that this server is fetching, if any.
 #[derive(Debug, Default)]
-pub(in crate::server) struct Fetch(Option<Fetching>);
+pub(crate) struct Fetch(Option<Fetching>);
 
 impl Fetch {
     /// Fetches a snapshot up to `least` or later from `from`. If `may` is false, no new fetch starts, but a current one
     /// continues.
-    pub(in crate::server) fn want(&mut self, from: ServerId, least: Slot, now: LocalTime, may: bool) {
+    pub(crate) fn want(&mut self, from: ServerId, least: Slot, now: LocalTime, may: bool) {
         match &mut self.0 {
             None if !may => {}
             None => self.0 = Some(Fetching::new(from, least, now)),
@@ -53,21 +53,17 @@ impl Fetch {
     }
 
     /// Takes the round trip to the source, and whether that paces.
-    pub(in crate::server) fn note_path(&mut self, path_to: impl Fn(ServerId) -> (Span, bool)) {
+    pub(crate) fn note_path(&mut self, path_to: impl Fn(ServerId) -> (Span, bool)) {
         self.0.iter_mut().for_each(|it| (it.round_trip, it.is_paced) = path_to(it.from));
     }
 
     /// When the next request is due.
-    pub(in crate::server) fn next(&self) -> Option<LocalTime> {
+    pub(crate) fn next(&self) -> Option<LocalTime> {
         self.0.as_ref().map(|fetching| fetching.ask_at)
     }
 
     /// The next request and its destination, if due. Cancels the fetch if `committed` has caught up meanwhile.
-    pub(in crate::server) fn ask_if_due(
-        &mut self,
-        committed: Slot,
-        now: LocalTime,
-    ) -> Option<(ServerId, SnapshotAsk)> {
+    pub(crate) fn ask_if_due(&mut self, committed: Slot, now: LocalTime) -> Option<(ServerId, SnapshotAsk)> {
         let fetching = self.0.as_mut().filter(|fetching| fetching.ask_at <= now)?;
         if committed >= fetching.least {
             self.0 = None;
@@ -77,32 +73,32 @@ impl Fetch {
         (!fetching.is_complete() && !fetching.is_backed_up()).then_some((fetching.from, ask))
     }
 
-    pub(in crate::server) fn is_active(&self) -> bool {
+    pub(crate) fn is_active(&self) -> bool {
         self.0.is_some()
     }
 
     /// Whether a piece has arrived.
-    pub(in crate::server) fn has_begun(&self) -> bool {
+    pub(crate) fn has_begun(&self) -> bool {
         self.0.as_ref().is_some_and(|fetching| fetching.edition.is_some())
     }
 
     /// The snapshot that is arriving, until the first of its bytes are handed over.
-    pub(in crate::server) fn announced(&self) -> Option<Edition> {
+    pub(crate) fn announced(&self) -> Option<Edition> {
         self.0.as_ref().filter(|fetching| fetching.handed_over == 0)?.edition
     }
 
-    pub(in crate::server) fn cancel(&mut self) {
+    pub(crate) fn cancel(&mut self) {
         self.0 = None;
     }
 
-    pub(in crate::server) fn on_piece(&mut self, from: ServerId, piece: SnapshotPiece, now: LocalTime) {
+    pub(crate) fn on_piece(&mut self, from: ServerId, piece: SnapshotPiece, now: LocalTime) {
         if let Some(fetching) = &mut self.0 {
             fetching.take(from, piece, now);
         }
     }
 
     /// Hands over what has arrived, a window or more at a time.
-    pub(in crate::server) fn take_received(&mut self, now: LocalTime) -> Option<Received> {
+    pub(crate) fn take_received(&mut self, now: LocalTime) -> Option<Received> {
         let fetching = self.0.as_mut()?;
         let length = fetching.received.len() as u64;
         if fetching.is_complete() && length == 0 {

@@ -13,7 +13,7 @@ use crate::wire::Edition;
 
 /// Why a fetched snapshot is of no use.
 #[derive(Debug)]
-pub(in crate::server) enum Failure {
+pub(crate) enum Failure {
     /// The disk did not take it.
     Disk(String),
     /// It is not what this server sent.
@@ -30,7 +30,7 @@ impl From<io::Error> for Failure {
 
 /// The bytes of the snapshot that is being fetched.
 #[derive(Debug, Default)]
-pub(in crate::server) struct Receiving {
+pub(crate) struct Receiving {
     scratch: Option<Blob>,
     writing: Option<Task<io::Result<()>>>,
     whole: Option<(ServerId, Body)>,
@@ -39,12 +39,12 @@ pub(in crate::server) struct Receiving {
 
 impl Receiving {
     /// Whether the latest write has ended, so that [`Self::write`] or [`Self::end`] may be called.
-    pub(in crate::server) fn is_ready(&mut self) -> io::Result<bool> {
+    pub(crate) fn is_ready(&mut self) -> io::Result<bool> {
         Task::take_ended(&mut self.writing).transpose()?;
         Ok(self.writing.is_none())
     }
 
-    pub(in crate::server) fn write(
+    pub(crate) fn write(
         &mut self,
         storage: &mut impl Storage,
         offset: u64,
@@ -57,17 +57,13 @@ impl Receiving {
     }
 
     /// Notes that what was written should be `edition`, as server `from` has it.
-    pub(in crate::server) fn end(&mut self, from: ServerId, edition: Edition) {
+    pub(crate) fn end(&mut self, from: ServerId, edition: Edition) {
         let scratch = self.scratch.take().unwrap_or_else(|| Blob::in_memory(Vec::new()));
         self.whole = Some((from, Body::new(scratch, edition, format!("the copy from server {from}"))));
     }
 
     /// Starts to check and load it, if it has ended.
-    pub(in crate::server) fn load(
-        &mut self,
-        storage: &mut impl Storage,
-        loader: impl FnOnce() -> Option<Loader>,
-    ) {
+    pub(crate) fn load(&mut self, storage: &mut impl Storage, loader: impl FnOnce() -> Option<Loader>) {
         let Some((from, body)) = self.whole.take() else { return };
         let loader = loader();
         self.loading = Some(Task::spawn(storage, move || {
@@ -78,12 +74,12 @@ impl Receiving {
     }
 
     /// The result of [`Self::load`], once there is one.
-    pub(in crate::server) fn take_loaded(&mut self) -> Option<Result<(Verified, State), Failure>> {
+    pub(crate) fn take_loaded(&mut self) -> Option<Result<(Verified, State), Failure>> {
         Task::take_ended(&mut self.loading)
     }
 
     /// Gives up what was written.
-    pub(in crate::server) fn cancel(&mut self, storage: &mut impl Storage) {
+    pub(crate) fn cancel(&mut self, storage: &mut impl Storage) {
         self.writing = None;
         if let Some(scratch) = self.scratch.take() {
             discard(storage, scratch);

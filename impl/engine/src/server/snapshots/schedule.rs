@@ -52,7 +52,7 @@ impl SnapshotPolicy {
     }
 
     /// The policy for each of so many groups at one server.
-    pub(in crate::server) fn shared_by(self, groups: u64) -> Self {
+    pub(crate) fn shared_by(self, groups: u64) -> Self {
         let bytes = (self.bytes / groups.max(1)).max(SHARE_BYTES_MIN);
         if bytes < self.bytes { Self { slots: self.slots.min(bytes / SLOT_BYTES), bytes } } else { self }
     }
@@ -62,14 +62,14 @@ impl SnapshotPolicy {
     }
 
     /// Converts slots and bytes to thousandths of a snapshot interval.
-    pub(in crate::server) fn progress(self, slots: u64, bytes: u64) -> u64 {
+    pub(crate) fn progress(self, slots: u64, bytes: u64) -> u64 {
         let part = |done: u64, interval: u64| done.saturating_mul(1000) / interval.max(1);
         part(slots, self.slots) + part(bytes, self.bytes)
     }
 }
 
 /// About what a log of so many slots and bytes of updates takes in memory.
-pub(in crate::server) fn log_bytes(slots: u64, bytes: u64) -> u64 {
+pub(crate) fn log_bytes(slots: u64, bytes: u64) -> u64 {
     bytes + slots * SLOT_BYTES
 }
 
@@ -84,7 +84,7 @@ impl Default for SnapshotPolicy {
 
 /// A group's snapshot state.
 #[derive(Debug, Default)]
-pub(in crate::server) struct Progress {
+pub(crate) struct Progress {
     /// The last slot of the latest snapshot or attempt.
     tried: Slot,
     /// Total bytes of updates applied at the last attempt.
@@ -131,43 +131,43 @@ pub(in crate::server) struct Progress {
 
 /// Where a snapshot that is being written comes from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(in crate::server) enum Origin {
+pub(crate) enum Origin {
     Own,
     Fetched,
 }
 
 /// Snapshot counters since the start.
 #[derive(Clone, Copy, Default, Debug)]
-pub(in crate::server) struct Counts {
-    pub(in crate::server) taken: u64,
-    pub(in crate::server) fetched: u64,
-    pub(in crate::server) failed: u64,
+pub(crate) struct Counts {
+    pub(crate) taken: u64,
+    pub(crate) fetched: u64,
+    pub(crate) failed: u64,
 }
 
 impl Progress {
     /// The state of a group that starts from the snapshot at its history's base.
-    pub(in crate::server) fn since(base: Slot) -> Self {
+    pub(crate) fn since(base: Slot) -> Self {
         Self { tried: base, logged: base, ..Self::default() }
     }
 
     /// Notes the size of that snapshot.
-    pub(in crate::server) fn with_size(self, bytes: u64) -> Self {
+    pub(crate) fn with_size(self, bytes: u64) -> Self {
         Self { state_bytes: Arc::new(bytes.into()), ..self }
     }
 
     /// Notes whether the log has the record of a later snapshot, whose file is missing or damaged.
-    pub(in crate::server) fn with_unwritten(self, is_unwritten: bool) -> Self {
+    pub(crate) fn with_unwritten(self, is_unwritten: bool) -> Self {
         Self { is_unwritten, ..self }
     }
 
     /// Whether the latest record has no file. No other may be logged then before its own file is durable: the disk would discard the
     /// last snapshot that there is.
-    pub(in crate::server) fn is_unwritten(&self) -> bool {
+    pub(crate) fn is_unwritten(&self) -> bool {
         self.is_unwritten
     }
 
     /// Has a state report its size when it is written.
-    pub(in crate::server) fn measure(&mut self, state: Frozen) -> Frozen {
+    pub(crate) fn measure(&mut self, state: Frozen) -> Frozen {
         let (state_bytes, written) = (Arc::clone(&self.state_bytes), Arc::new(AtomicU64::new(0)));
         self.written_bytes = Arc::clone(&written);
         Box::new(move |out| {
@@ -177,18 +177,13 @@ impl Progress {
         })
     }
 
-    pub(in crate::server) fn state_bytes(&self) -> u64 {
+    pub(crate) fn state_bytes(&self) -> u64 {
         self.state_bytes.load(Ordering::Relaxed)
     }
 
     /// The room on disk that the snapshot being written still needs, or else the next one. `size_max` is the state machine's word
     /// on its size; without that, every update since the last snapshot is taken to have added to it.
-    pub(in crate::server) fn room_needed(
-        &self,
-        size_max: Option<u64>,
-        applied: Slot,
-        applied_bytes: u64,
-    ) -> u64 {
+    pub(crate) fn room_needed(&self, size_max: Option<u64>, applied: Slot, applied_bytes: u64) -> u64 {
         let size = size_max.unwrap_or_else(|| self.state_bytes() + applied_bytes - self.durable_bytes);
         if !self.is_writing_own() {
             return size;
@@ -200,7 +195,7 @@ impl Progress {
     }
 
     /// Notes that the state has at most this size now. After deletions, the log must not wait for the size that it once had.
-    pub(in crate::server) fn note_size_max(&self, bytes: u64) {
+    pub(crate) fn note_size_max(&self, bytes: u64) {
         if bytes < self.state_bytes() {
             self.state_bytes.store(bytes, Ordering::Relaxed);
         }
@@ -208,40 +203,40 @@ impl Progress {
 
     /// Schedules a snapshot if the group keeps too much of the shared log, all of which a start loads. `shared` is how many
     /// bytes all groups have logged, and `states` the size of their states.
-    pub(in crate::server) fn limit_shared_log(&mut self, shared: u64, states: u64, policy: SnapshotPolicy) {
+    pub(crate) fn limit_shared_log(&mut self, shared: u64, states: u64, policy: SnapshotPolicy) {
         if shared.saturating_sub(self.tried_shared) > states.saturating_add(policy.bytes) {
             (self.is_asked_for, self.tried_shared) = (true, shared);
         }
     }
 
     /// Notes the size of the shared log at a snapshot attempt.
-    pub(in crate::server) fn note_shared_log(&mut self, shared: u64) {
+    pub(crate) fn note_shared_log(&mut self, shared: u64) {
         self.tried_shared = shared;
     }
 
-    pub(in crate::server) fn logged(&self) -> Slot {
+    pub(crate) fn logged(&self) -> Slot {
         self.logged
     }
 
-    pub(in crate::server) fn counts(&self) -> Counts {
+    pub(crate) fn counts(&self) -> Counts {
         self.counts
     }
 
     /// Notes that a peer needs a snapshot up to `least` or later, and none exists. Schedules an early one if this server has
     /// applied that far, unless a suitable one is being written, or the last one has just failed.
-    pub(in crate::server) fn ask(&mut self, least: Slot, applied: Slot, now: LocalTime) {
+    pub(crate) fn ask(&mut self, least: Slot, applied: Slot, now: LocalTime) {
         let is_coming = !self.is_idle() && self.tried >= least;
         self.is_asked_for |= applied >= least && !is_coming && self.own_backoff.is_over(now);
     }
 
     /// Schedules a snapshot at once.
-    pub(in crate::server) fn ask_now(&mut self) {
+    pub(crate) fn ask_now(&mut self) {
         self.is_asked_for = true;
     }
 
     /// Schedules a snapshot that frees the disk. The last interval's values stay in memory, however often that happens: a peer that
     /// stands aside for its own compaction falls behind, and has no room to fetch a snapshot.
-    pub(in crate::server) fn compact(&mut self) {
+    pub(crate) fn compact(&mut self) {
         self.ask_now();
         if self.compacted.back().is_none_or(|&(slot, _)| slot < self.tried) {
             self.compacted.push_back((self.tried, self.tried_bytes));
@@ -249,52 +244,52 @@ impl Progress {
     }
 
     /// The last slot that the handlers may drop, as far as compactions are concerned.
-    pub(in crate::server) fn keeps_after(&self) -> Slot {
+    pub(crate) fn keeps_after(&self) -> Slot {
         self.compacted.front().map_or(Slot::LAST, |&(slot, _)| slot)
     }
 
-    pub(in crate::server) fn set_loading(&mut self, is_loading: bool) {
+    pub(crate) fn set_loading(&mut self, is_loading: bool) {
         self.is_loading = is_loading;
     }
 
     /// Whether a fetched snapshot is being loaded or written.
-    pub(in crate::server) fn is_keeping_fetched(&self) -> bool {
+    pub(crate) fn is_keeping_fetched(&self) -> bool {
         self.is_loading || self.writing.contains(&Origin::Fetched)
     }
 
     /// Whether a fetch may start: not while a fetched snapshot is being written, nor just after that failed.
-    pub(in crate::server) fn may_fetch(&self, now: LocalTime) -> bool {
+    pub(crate) fn may_fetch(&self, now: LocalTime) -> bool {
         !self.is_keeping_fetched() && self.fetch_backoff.is_over(now)
     }
 
-    pub(in crate::server) fn is_writing_own(&self) -> bool {
+    pub(crate) fn is_writing_own(&self) -> bool {
         self.is_freezing || self.writing.contains(&Origin::Own)
     }
 
     /// Whether a snapshot may be taken out of turn: not while one is being written, nor just after that failed.
-    pub(in crate::server) fn may_take(&self, now: LocalTime) -> bool {
+    pub(crate) fn may_take(&self, now: LocalTime) -> bool {
         self.is_idle() && self.own_backoff.is_over(now)
     }
 
     /// Whether the latest snapshot of this server's own has failed.
-    pub(in crate::server) fn has_failed(&self) -> bool {
+    pub(crate) fn has_failed(&self) -> bool {
         self.own_backoff.has_failed()
     }
 
     /// Notes that the disk has the room that it lacked.
-    pub(in crate::server) fn end_backoff(&mut self) {
+    pub(crate) fn end_backoff(&mut self) {
         self.own_backoff.end();
         self.fetch_backoff.end();
     }
 
     /// Notes whether the server is repairing lost data. A snapshot is taken when the repair ends: after two snapshots the damaged
     /// part of the log can be trimmed.
-    pub(in crate::server) fn note_repair(&mut self, is_repairing: bool) {
+    pub(crate) fn note_repair(&mut self, is_repairing: bool) {
         self.is_asked_for |= std::mem::replace(&mut self.is_repairing, is_repairing) && !is_repairing;
     }
 
     /// The policy for the next snapshot. The first after a start is staggered across the servers.
-    pub(in crate::server) fn in_turn(
+    pub(crate) fn in_turn(
         &self,
         policy: SnapshotPolicy,
         me: ServerId,
@@ -305,12 +300,7 @@ impl Progress {
     }
 
     /// Whether a snapshot is due, given the slots and bytes applied.
-    pub(in crate::server) fn is_due(
-        &self,
-        applied: Slot,
-        applied_bytes: u64,
-        policy: SnapshotPolicy,
-    ) -> bool {
+    pub(crate) fn is_due(&self, applied: Slot, applied_bytes: u64, policy: SnapshotPolicy) -> bool {
         if !self.is_idle() {
             return false;
         }
@@ -328,12 +318,7 @@ impl Progress {
 
     /// Lets the handlers drop what the latest snapshot covers, once the log after it is an interval long. A large state's next
     /// snapshot comes much later, and the memory is not held until then.
-    pub(in crate::server) fn release_if_due(
-        &mut self,
-        applied: Slot,
-        applied_bytes: u64,
-        policy: SnapshotPolicy,
-    ) {
+    pub(crate) fn release_if_due(&mut self, applied: Slot, applied_bytes: u64, policy: SnapshotPolicy) {
         self.compacted.retain(|&(slot, bytes)| {
             !policy.is_reached(applied.0.saturating_sub(slot.0), applied_bytes - bytes)
         });
@@ -343,7 +328,7 @@ impl Progress {
     }
 
     /// Like `release`, when memory is short: the values that compactions have kept go too.
-    pub(in crate::server) fn release_all(&mut self) {
+    pub(crate) fn release_all(&mut self) {
         self.compacted.clear();
         self.release();
     }
@@ -354,7 +339,7 @@ impl Progress {
     }
 
     /// Whether the log since the latest attempt is an interval long.
-    pub(in crate::server) fn is_an_interval_behind(
+    pub(crate) fn is_an_interval_behind(
         &self,
         applied: Slot,
         applied_bytes: u64,
@@ -365,19 +350,19 @@ impl Progress {
     }
 
     /// The snapshot up to which the handlers may drop values, if their history's `base` is still below it.
-    pub(in crate::server) fn released(&self, base: Slot) -> Option<&Snapshot> {
+    pub(crate) fn released(&self, base: Slot) -> Option<&Snapshot> {
         self.released.as_ref().filter(|released| released.slot.min(self.keeps_after()) > base)
     }
 
     /// Notes that a fetched snapshot replaces all that was applied here.
-    pub(in crate::server) fn note_installed(&mut self, applied_bytes: u64) {
+    pub(crate) fn note_installed(&mut self, applied_bytes: u64) {
         self.end();
         self.durable_bytes = applied_bytes;
     }
 
     /// Whether this group keeps the log from being trimmed, and its checkpoint would be small. `all` is the total
     /// [progress](SnapshotPolicy::progress) of all `groups` since the start.
-    pub(in crate::server) fn blocks_trimming(
+    pub(crate) fn blocks_trimming(
         &self,
         applied: Slot,
         applied_bytes: u64,
@@ -390,17 +375,17 @@ impl Progress {
     }
 
     /// Notes that a checkpoint of the group is appended to the log.
-    pub(in crate::server) fn note_checkpoint(&mut self, all: u64) {
+    pub(crate) fn note_checkpoint(&mut self, all: u64) {
         self.logged_at = all;
     }
 
     /// The latest snapshot of this server's own since its start.
-    pub(in crate::server) fn latest(&self) -> Option<&Snapshot> {
+    pub(crate) fn latest(&self) -> Option<&Snapshot> {
         self.held_back.as_ref().or(self.released.as_ref())
     }
 
     /// Notes a snapshot attempt, whether or not it succeeds. The handlers may then drop what the snapshot before covers.
-    pub(in crate::server) fn begin_try(&mut self, applied: Slot, applied_bytes: u64) {
+    pub(crate) fn begin_try(&mut self, applied: Slot, applied_bytes: u64) {
         (self.tried, self.tried_bytes) = (applied, applied_bytes);
         (self.has_tried, self.is_asked_for) = (true, false);
         self.is_record_deferred = self.is_unwritten;
@@ -411,34 +396,28 @@ impl Progress {
         self.writing.is_empty() && !self.is_freezing
     }
 
-    pub(in crate::server) fn begin_freezing(&mut self) {
+    pub(crate) fn begin_freezing(&mut self) {
         (self.is_freezing, self.written_bytes) = (true, Arc::default());
     }
 
     /// Returns whether the state at this slot is still of use. A fetched snapshot may have overtaken it.
-    pub(in crate::server) fn end_freezing(&mut self, slot: Option<Slot>) -> bool {
+    pub(crate) fn end_freezing(&mut self, slot: Option<Slot>) -> bool {
         self.is_freezing = false;
         self.writing.is_empty() && slot >= Some(self.logged)
     }
 
     /// Notes that a snapshot write has started.
-    pub(in crate::server) fn begin(&mut self, origin: Origin) {
+    pub(crate) fn begin(&mut self, origin: Origin) {
         self.writing.push_back(origin);
     }
 
     /// Ends the oldest snapshot write and returns its origin.
-    pub(in crate::server) fn end(&mut self) -> Option<Origin> {
+    pub(crate) fn end(&mut self) -> Option<Origin> {
         self.writing.pop_front()
     }
 
     /// Notes that a snapshot up to `slot` was not written. Returns the alarm.
-    pub(in crate::server) fn fail(
-        &mut self,
-        origin: Origin,
-        slot: Slot,
-        reason: &str,
-        now: LocalTime,
-    ) -> String {
+    pub(crate) fn fail(&mut self, origin: Origin, slot: Slot, reason: &str, now: LocalTime) -> String {
         self.counts.failed += 1;
         match origin {
             Origin::Own => {
@@ -453,12 +432,12 @@ impl Progress {
     }
 
     /// Notes that a snapshot's record is logged. Its file counts as missing until [`Self::note_durable`].
-    pub(in crate::server) fn note_logged(&mut self, slot: Slot) {
+    pub(crate) fn note_logged(&mut self, slot: Slot) {
         (self.logged, self.tried, self.is_unwritten) = (slot, self.tried.max(slot), true);
     }
 
     /// Notes that the file of the latest record is durable.
-    pub(in crate::server) fn note_durable(&mut self, snapshot: &Snapshot, origin: Origin) {
+    pub(crate) fn note_durable(&mut self, snapshot: &Snapshot, origin: Origin) {
         (self.is_unwritten, self.own_backoff) = (false, Backoff::default());
         match origin {
             Origin::Own => {

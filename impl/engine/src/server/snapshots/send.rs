@@ -15,8 +15,8 @@ use super::fetch::{AHEAD_BYTES_MAX, WINDOW_BYTES};
 use crate::clock::millis;
 use crate::payload::Payload;
 use crate::peer_message::PeerMessage;
-use crate::server::delivery::{PIECE_BYTES, piece_key};
-use crate::server::endpoint::Endpoint;
+use crate::server::peers::delivery::{PIECE_BYTES, piece_key};
+use crate::server::peers::endpoint::Endpoint;
 use crate::storage::Storage;
 use crate::storage::snapshot::Body;
 use crate::storage::task::{Task, discard};
@@ -36,7 +36,7 @@ const KEPT_FOR_MAX: Span = millis(60_000);
 
 /// The snapshot that others are fetching from here.
 #[derive(Debug, Default)]
-pub(in crate::server) struct Sending {
+pub(crate) struct Sending {
     /// It has passed its checksum.
     current: Option<Body>,
     /// The search for an intact snapshot.
@@ -78,18 +78,18 @@ impl Block {
 
 impl Sending {
     /// The slot after which values are kept for receivers, if there are any.
-    pub(in crate::server) fn keeps_after(&self) -> Option<Slot> {
+    pub(crate) fn keeps_after(&self) -> Option<Slot> {
         let opening = self.checking.is_some().then_some(Slot::NONE);
         self.slot().or(opening)
     }
 
     /// The last slot of the snapshot that is open.
-    pub(in crate::server) fn slot(&self) -> Option<Slot> {
+    pub(crate) fn slot(&self) -> Option<Slot> {
         self.current.as_ref().map(|body| body.edition().slot)
     }
 
     /// Notes a request for [`Self::serve`], and extends the time that the snapshot is kept.
-    pub(in crate::server) fn on_request(&mut self, from: ServerId, ask: SnapshotAsk, now: LocalTime) {
+    pub(crate) fn on_request(&mut self, from: ServerId, ask: SnapshotAsk, now: LocalTime) {
         let receiver = self.receivers.entry(from).or_insert_with(|| Receiver::new(now));
         if receiver.has_begun && ask.edition.is_none() {
             // It starts over, so nothing is kept for its former attempt. It repeats this request, which then counts as its first.
@@ -103,12 +103,12 @@ impl Sending {
     }
 
     /// When the next receiver is no longer waited for.
-    pub(in crate::server) fn next(&self) -> Option<LocalTime> {
+    pub(crate) fn next(&self) -> Option<LocalTime> {
         self.receivers.values().map(|receiver| receiver.until).min()
     }
 
     /// Closes the snapshot once requests have stopped.
-    pub(in crate::server) fn forget_unused(&mut self, storage: &mut impl Storage, now: LocalTime) {
+    pub(crate) fn forget_unused(&mut self, storage: &mut impl Storage, now: LocalTime) {
         self.receivers.retain(|_, receiver| now < receiver.until);
         if self.receivers.is_empty() && self.keeps_after().is_some() {
             self.close(storage);
@@ -116,13 +116,13 @@ impl Sending {
     }
 
     /// Closes the snapshot. Receivers that ask again get the newest.
-    pub(in crate::server) fn close(&mut self, storage: &mut impl Storage) {
+    pub(crate) fn close(&mut self, storage: &mut impl Storage) {
         discard(storage, std::mem::take(self));
     }
 
     /// Sends what the paths have room for, and starts the work for the rest. Returns the slots that receivers need a snapshot of, and
     /// that no intact one covers.
-    pub(in crate::server) fn serve(
+    pub(crate) fn serve(
         &mut self,
         group: u16,
         storage: &mut impl Storage,
@@ -148,7 +148,7 @@ impl Sending {
     }
 
     /// How far each receiver is that still asks for bytes.
-    pub(in crate::server) fn progress(&self, now: LocalTime) -> impl Iterator<Item = (ServerId, Progress)> {
+    pub(crate) fn progress(&self, now: LocalTime) -> impl Iterator<Item = (ServerId, Progress)> {
         self.receivers.iter().filter(move |(_, it)| now - it.asked_at < HEARTBEAT_INTERVAL).filter_map(
             move |(&to, it)| {
                 Some((

@@ -229,7 +229,7 @@ fn a_page_for_everybody_is_asked_for_by_name() {
 #[test]
 fn the_metrics_are_the_golden_ones() {
     let text = metrics::text(&report(), &sizes()).replace(env!("CARGO_PKG_VERSION"), "VERSION");
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/golden/metrics.txt");
+    let path = &crate::frontend::in_checkout("impl/tests/golden/metrics.txt");
     if env::var_os("UPDATE_GOLDEN").is_some() {
         fs::write(path, &text).unwrap();
     }
@@ -258,7 +258,7 @@ fn families() -> Vec<(String, String, String)> {
 
 #[test]
 fn the_manual_has_every_metric() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/metrics.md");
+    let path = &crate::frontend::in_checkout("docs/metrics.md");
     let page = fs::read_to_string(path).unwrap();
     let (begin, end) = ("<!-- metrics -->\n", "<!-- /metrics -->");
     let (from, to) = (page.find(begin).unwrap() + begin.len(), page.find(end).unwrap());

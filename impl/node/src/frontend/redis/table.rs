@@ -1,6 +1,6 @@
 //! The commands that exist, with what is known of each before it is parsed; and COMMAND, which shows that.
 //!
-//! A new command is a row here, an arm of `parse` in `strings.rs`, and a template in `impl/tests/redis/differential/commands.rs`.
+//! A new command is a row here, an arm of `parse` in `strings.rs`, and a template in `impl/tests/store/redis/differential/commands.rs`.
 //! If the store has no `Action` for it, put a new one last in `kv/request.rs`. The compiler then finds what must change, except
 //! for `Step::only_reads` and the size estimates in `task.rs` and `feed/spill.rs`. A new action changes the log's format and a
 //! released type, so read `CONTRIBUTING.md` first.

@@ -516,8 +516,7 @@ fn the_server_describes_itself_in_the_forms_that_clients_parse() {
 
 #[test]
 fn every_command_has_a_parser_and_is_in_the_manual_and_none_writes_for_a_reader() {
-    let manual =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/redis.md")).unwrap();
+    let manual = std::fs::read_to_string(crate::frontend::in_checkout("docs/redis.md")).unwrap();
     for command in table::COMMANDS {
         assert!(manual.contains(&format!("`{}", command.name.to_ascii_uppercase())), "{}", command.name);
         for (arguments, may_write) in (0..6).flat_map(|arguments| [(arguments, true), (arguments, false)]) {

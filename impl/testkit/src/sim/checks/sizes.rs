@@ -1,7 +1,7 @@
 //! The sizes in `docs/operate.md` are enough for a healthy server, whatever its peers do. They are scaled down with the snapshot
 //! interval, so that a short run writes several times what a disk holds.
 //!
-//! The simulated disk counts records and snapshots, but not segments or scratch files. `ci/disks.sh` covers those.
+//! The simulated disk counts records and snapshots, but not segments or scratch files. `ci/cluster/disks.sh` covers those.
 
 use leasehold_engine::clock::millis;
 use leasehold_engine::server::SnapshotPolicy;

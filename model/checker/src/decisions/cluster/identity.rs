@@ -20,7 +20,7 @@ use crate::decisions::world::Decision;
 
 pub(in crate::decisions) const FENCING: Decision = Decision {
     name: "fencing",
-    handler: "fencing.rs",
+    handler: "integrity/fencing.rs",
     claim: "a running peer accepts no start that lacks a record which it was told of",
     mistakes: &[EXTENT_IGNORED, STARTS_FORGOTTEN],
     explore: |task| sample(task, 400, &[OUTGROWN_HALTS], Cluster::run_with_rollbacks),
@@ -28,7 +28,7 @@ pub(in crate::decisions) const FENCING: Decision = Decision {
 
 pub(in crate::decisions) const LINEAGE: Decision = Decision {
     name: "lineage",
-    handler: "lineage.rs",
+    handler: "integrity/lineage.rs",
     claim: "a cluster gets one lineage, and a server with values takes none of a leftover server",
     mistakes: &[LINEAGE_IS_CHECKSUM, SNAPSHOT_WITHOUT_LINEAGE, DOUBTED_PEER_HEARD],
     explore: |task| sample(task, 1_500, &[EMPTY_IGNORES, VOTER_IGNORES], Cluster::run_anew),

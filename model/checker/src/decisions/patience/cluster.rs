@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use spec::internal::patience::{self, Facts, Forwarded, Reachable, Verdict};
+use spec::internal::timeouts::{self, Facts, Forwarded, Reachable, Verdict};
 use spec::{
     Command, Config, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Outcome, Paxos, Replica,
     Role, ServerId, ServerSet, Slot, Span, Timer, View, When,
@@ -214,7 +214,7 @@ impl Cluster {
     fn skipped(&self, me: ServerId) -> ServerSet {
         let behind = self.in_touch(me).iter().filter(|&it| it != me).take(self.setting.is_one_behind.into());
         let up = if self.reported.who_votes { self.in_touch(me) } else { SERVERS.into_iter().collect() };
-        patience::skipped(&self.servers[usize::from(me.0)].replica, behind.collect(), up)
+        timeouts::skipped(&self.servers[usize::from(me.0)].replica, behind.collect(), up)
     }
 
     fn facts(&self, me: ServerId, armed_for: i64) -> Facts {
@@ -258,9 +258,9 @@ impl Cluster {
 
     fn time_out(&mut self, me: ServerId, timer: Timer, armed_for: i64) {
         let (facts, now) = (self.facts(me, armed_for), self.now);
-        self.at(me).next_at_retry = patience::next_at_retry(&self.at(me).replica, timer, &facts);
-        self.at(me).forwarded = patience::forwarded(&self.at(me).replica, timer, &facts);
-        match patience::decide(&self.at(me).replica, timer, &facts) {
+        self.at(me).next_at_retry = timeouts::next_at_retry(&self.at(me).replica, timer, &facts);
+        self.at(me).forwarded = timeouts::forwarded(&self.at(me).replica, timer, &facts);
+        match timeouts::decide(&self.at(me).replica, timer, &facts) {
             Verdict::Expire => self.give(me, Input::Timeout(timer)),
             Verdict::PutOff(after, spread) => {
                 let due = now + after.0.max(1) + self.random.time_up_to(spread.0);
@@ -268,7 +268,7 @@ impl Cluster {
             }
             Verdict::Renew(patience) => {
                 let mut effects = Effects::new();
-                patience::renew(&mut self.at(me).replica, patience, LocalTime(now), &mut effects);
+                timeouts::renew(&mut self.at(me).replica, patience, LocalTime(now), &mut effects);
                 self.carry_out(me, effects);
             }
         }

@@ -1,0 +1,215 @@
+#!/usr/bin/env bash
+# ci/measure/figure.sh PART: one piece of ci/measure.sh. Measures a section of docs/measurements.md, and writes it there with its commit.
+# Raw results stay in target/measurements/results. A part that cannot finish leaves its tables as they were.
+# shellcheck disable=SC2016 # the dollars in quotes are jq's
+source "$(dirname "$0")/../env.sh"
+shopt -s inherit_errexit
+
+readonly CODE=(. ':!*.md' ':!docs/measurements' ':!ci/passed.tsv')
+readonly UNEXPLAINED=13
+
+target=$(realpath -m "${CARGO_TARGET_DIR:-target}/measurements")
+raw=$target/results
+
+# tables FILTER ARGUMENT...: runs jq with the filters of ci/measure/measure.jq.
+tables() { jq --raw-output -L ci/measure "include \"measure\"; $1" "${@:2}"; }
+
+build_programs() { cargo build --quiet --locked --release -p leasehold -p benches --bin leasehold --bin benches; }
+
+processors() {
+    echo "$(nproc), $(sed -n 's/^model name\s*: //p' /proc/cpuinfo | sort -u)$(grep -q hypervisor /proc/cpuinfo && echo ', virtual')"
+}
+
+machine() {
+    echo "- Processors: $(processors)"
+    echo "- Memory: $(awk '/^MemTotal/ { printf "%.0f", $2 / 2^20 }' /proc/meminfo) GiB"
+    echo "- System: $(uname -sr | cut -d- -f1), $(findmnt --noheadings --output FSTYPE --target "$target"), $(rustc --version | cut -d' ' -f1,2)"
+}
+
+# timed COMMAND...: a row with the command's duration, and the part of it that cargo reports for building.
+timed() {
+    local begun=$SECONDS
+    "$@" >"$raw/command.log" 2>&1 || fail "$* failed: see $raw/command.log"
+    cat "$raw/command.log" >>"$raw/first-runs.log"
+    [[ $1 == cargo ]] || shift
+    echo "| \`$*\` | $((SECONDS - begun)) | $(awk '/Finished .* in / { s += $NF + 60 * $(NF - 1) } END { printf "%.0f", s }' "$raw/command.log") |"
+}
+
+# until_serving COMMAND...: stops a web server once it has printed its address.
+until_serving() (
+    exec 3< <(exec timeout 1800 "$@" 2>&1)
+    sed '/http:/q' <&3
+    kill $!
+)
+
+first-runs() {
+    unset WHOLE_TESTS
+    need_test_programs >&2
+    cargo fetch --quiet --locked
+    rm -rf "$target/debug" "$raw/first-runs.log"
+    tables 'header(["command", "total, s", "building, s"])' --null-input
+    timed cargo run -p model -- check
+    timed cargo test --workspace
+    timed until_serving cargo run -p model -- explore --variant grant-forgotten
+    timed cargo run -p leasehold -- demo --once
+}
+
+first-bench() {
+    cargo fetch --quiet --locked
+    rm -rf "$target/release"
+    tables 'header(["command", "total, s", "building, s"])' --null-input
+    timed cargo bench -p cluster-bench
+}
+
+cluster() {
+    rm -rf "$target/criterion"
+    cargo bench --locked -p cluster-bench -- cluster >&2
+    for row in "$target"/criterion/cluster/*/*/new; do
+        jq --slurp add "$row"/{benchmark,estimates}.json
+    done | tables cluster --slurp
+}
+
+# These are the release's longest searches too, so one run serves both.
+checker() {
+    REPORTS=$raw ci/full.sh --release --again check variants >&2
+    tables checker --slurp "$raw"/{check,variants}.json
+}
+
+# compare NAME OPTION...
+compare() {
+    ci/measure/benches.sh peers --out "$raw/$1" "${@:2}" >&2
+    echo "\`ci/measure/benches.sh peers ${*:2}\`:"
+    echo
+    tables peers "$raw/$1/peers.json"
+}
+
+peers() {
+    compare peers --rounds 5 --seconds 2 --warm-up 0.5 --work updates,reads \
+        --only leasehold,leasehold-network,leasehold-map,openraft,leasehold-map-single,openraft-single,etcd,omnipaxos
+    cp "$raw/peers/updates.svg" docs/measurements
+}
+
+# OLD names that release's program, if it is built already.
+last-release() {
+    local old=${OLD:-} release
+    if [[ -z $old ]]; then
+        release=$(sed -n 's/^readonly RELEASES=(.* \(.*\))$/\1/p' ci/release/releases.sh)
+        git archive --prefix "$release/" "$release" | tar --extract --directory "$target"
+        (cd "$target/$release" && cargo build --quiet --locked --release --package leasehold-cli --target-dir target)
+        old=$target/$release/target/release/leasehold-cli
+    fi
+    against() { ci/measure/benches.sh peers --out "$raw/last-release" --json --baseline "$old" --rounds 5 --seconds 2 --warm-up 0.5 "$@"; }
+    {
+        against --only leasehold --work updates,reads,mixed,fail-over
+        against --only leasehold-network,baseline-network --work updates --clients 256
+        against --only leasehold --work updates --clients 256 --keys 1000000
+    } | tee "$raw/last-release.json" | tables last_release --slurp
+}
+
+million-keys() {
+    compare million --rounds 3 --seconds 3 --warm-up 1 --work updates --clients 256 --keys 1000000 --only leasehold,openraft,omnipaxos
+}
+
+fail-over() {
+    compare fail-over --rounds 3 --work fail-over,standstill,replacement --only leasehold,etcd,openraft,omnipaxos
+    cp "$raw/fail-over/replacement.svg" docs/measurements
+}
+
+large-stores() {
+    build_programs
+    "$target/release/benches" large-store --keys 1000,1000000 | tee "$raw/large-stores" | tables aligned_text --raw-input --slurp
+}
+
+several-leaders() {
+    need tc iproute2 >&2
+    build_programs
+    "$target/release/benches" figures 004-6.1 --out "$raw/figures" >&2
+    tables several_leaders --raw-input --slurp "$raw/figures/004-6.1.csv"
+}
+
+# throughput TRACED: the updates a second of three new servers, which write traces if TRACED is 1.
+throughput() (
+    data=$(mktemp -d -p "$target") trace=()
+    trap 'rm -rf "$data"; sync' EXIT
+    (($1 == 0)) || trace=(--trace "$data/trace")
+    TMPDIR=$data "$target/release/leasehold" bench --servers 3 --insecure "${trace[@]}" --clients 256 --warm-up 0.3 --seconds 1.2 --json |
+        jq -e .ops_per_s
+)
+
+traces() {
+    local rates=()
+    build_programs
+    for round in {1..15}; do
+        for turn in $((round % 2)) $((1 - round % 2)); do
+            rates[turn]=$(throughput "$turn")
+        done
+        echo "[${rates[0]}, ${rates[1]}]"
+    done | tee "$raw/traces" | tables traces --slurp
+}
+
+storms() {
+    ci/cluster/torture.sh --json --minutes 10 | grep -v '^installing ' >"$raw/storm-1.json"
+    ci/cluster/torture.sh --json --minutes 5 --groups 3 >"$raw/storm-3.json"
+    tables storms --slurp "$raw"/storm-{1,3}.json
+}
+
+# simulate SEEDS TEST: the rows that a test prints.
+simulate() {
+    SEEDS=$1 cargo test --quiet --release --locked -p leasehold --test all -- "$2" --include-ignored --nocapture |
+        tee "$raw/${2##*:}.log" | grep '^| '
+}
+
+simulation() {
+    tables 'header(["groups", "seeds", "simulated minutes", "updates", "reads", "payments", "moves of keys", "groups added", "groups removed",
+        "longest silence, ms"])' --null-input
+    simulate 1000 random::whatever
+    simulate 100 random::payments
+    echo
+    simulate 100 sim::operations::every
+}
+
+elections() {
+    simulate 100 elections_under_loss | sed '1a| ---: | ---: | ---: | ---: | ---: | ---: | ---: |'
+}
+
+long-distance() {
+    echo '| link | MB | CUBIC, Mbit/s | BBR, Mbit/s | snapshot | its bytes | catch-up | its bytes | export | its bytes | share of TCP |'
+    echo '| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |'
+    ci/cluster/wide.sh
+}
+
+crash-states() {
+    cargo test --quiet --locked -p leasehold-engine --lib every_crash -- --show-output | tee "$raw/crash-states" |
+        tables crash_states --raw-input --slurp
+}
+
+detection() {
+    local code=0
+    cargo run --quiet --release --locked -p leasehold --features variants --example detection >"$raw/detection" || code=$?
+    # The score holds even if the list of reasons is out of date.
+    ((code == 0 || code == UNEXPLAINED)) || exit $code
+    publish variants docs/measurements/detection.md <"$raw/detection"
+    sed 's/:$/./;q' "$raw/detection"
+    exit_code=$code
+}
+
+# publish NAME PAGE: puts standard input between the page's two markers of that name. It names the computer if the page
+# describes another.
+publish() {
+    local computer=
+    [[ $1 == machine ]] || grep -qxF -- "- Processors: $(processors)" docs/measurements.md || computer=" Processors: $(processors)."
+    { cat && printf '\nMeasured at commit %s.%s\n' "$commit" "$computer"; } |
+        flock docs sed -i -e "/<!-- $1 -->/,/<!-- \/$1 -->/{//!d}" -e "/<!-- $1 -->/r /dev/stdin" "$2"
+}
+
+need jq
+git diff --quiet HEAD -- "${CODE[@]}" || fail "the code has uncommitted changes: commit them, so that the figures can name their commit"
+commit=$(git log -1 --format=%h -- "${CODE[@]}")
+grep -qxF "<!-- ${1:-} -->" docs/measurements.md || fail "there is no part '${1:-}': ci/measure.sh --status lists them"
+
+mkdir -p "$raw"
+export CARGO_TARGET_DIR=$target
+exit_code=0
+"$1" >"$raw/$1.md"
+publish "$1" docs/measurements.md <"$raw/$1.md"
+exit $exit_code

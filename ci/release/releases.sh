@@ -1,0 +1,158 @@
+#!/usr/bin/env bash
+# The checks of releases that need git's history. Without an argument, both of these:
+#
+# ci/release/releases.sh examples: the examples and programs of every release compile in a package of their own, with and without default features.
+# So do the lists of the older releases' public items. The last release's list is part of `cargo test`.
+#
+# ci/release/releases.sh upgrade: a loaded cluster of the last release is upgraded one server at a time, with one group and with three, and no
+# acknowledged write may be lost. The recorded Python examples run against the result. OLD=PROGRAM and NEW=PROGRAM name a `leasehold` to use.
+#
+# ci/release/releases.sh record [PART...]: records the commit that is checked out as a release, in tests/golden/COMMIT of impl, impl/compat, model and benches.
+# The parts are `programs`, `commands`, `files` and `keys`. PROGRAMS=DIRECTORY has its `leasehold`, `model` and `benches`, if they are built.
+source "$(dirname "$0")/../env.sh"
+
+readonly RELEASES=(4d49e32 06474b6 e29b85a 56a154b f578dc5 27fee3b)
+readonly LAST_RELEASE=${RELEASES[-1]} REDIS_PY_VERSION=8.2.1
+directory=$(realpath -m "${CARGO_TARGET_DIR:-target}/releases")
+mkdir -p "$directory"
+
+need python3
+need jq
+export PYTHONPATH=$directory/python PYTHONDONTWRITEBYTECODE=1
+
+need_redis_py() {
+    [[ ! -d $PYTHONPATH/redis-$REDIS_PY_VERSION.dist-info ]] || return 0
+    need pip3 python3-pip
+    python3 -m pip install --quiet --disable-pip-version-check --upgrade --target "$PYTHONPATH" "redis==$REDIS_PY_VERSION"
+}
+
+# Puts the examples of a release into a package, and prints their entries for its manifest.
+take_examples() {
+    local release=$1 package=$2 paths file
+    git cat-file -e "$release" || fail "commit $release is not in this clone: git fetch --unshallow"
+    mapfile -t paths < <(git ls-tree --name-only "$release" {impl,impl/compat,model,spec}/examples impl/testkit/programs)
+    git archive --prefix "$release/" "$release" "${paths[@]}" | tar --extract --directory "$package"
+    git grep --files-with-matches '^fn main(' "$release" -- "${paths[@]}" | while IFS=: read -r _ file; do
+        # It builds an `Origin` with the field `incarnation`, where later releases' programs name `generation`. No type serves both.
+        [[ $release/$file != 4d49e32/impl/examples/hostile.rs ]] || continue
+        printf '[[example]]\nname = "of_%s"\npath = "%s"\ntest = true\n' "${release}_${file//[\/.]/_}" "$release/$file"
+        [[ $file != */detection.rs ]] || echo 'required-features = ["variants"]'
+    done
+}
+
+# The same for the API lists that a release holds of the releases before it.
+take_lists() {
+    local release=$1 package=$2 file name
+    git ls-tree -r --name-only "$release" | grep '/golden/.*_paths\.rs$' | while read -r file; do
+        name=of_$(sed 's,.*/golden/,,; s,[/.],_,g' <<<"$file")
+        git show "$release:$file" >"$package/$name.rs"
+        printf '[[example]]\nname = "%s"\npath = "%s.rs"\ncrate-type = ["lib"]\nrequired-features = ["lists"]\n' "$name" "$name"
+    done
+}
+
+examples() {
+    local package=$directory/examples release features
+    rm -rf "$package" && mkdir "$package"
+    cp Cargo.lock "$package"
+    sed "s,CHECKOUT,$PWD," ci/release/releases/examples.toml >"$package/Cargo.toml"
+    for release in "${RELEASES[@]}"; do
+        take_examples "$release" "$package" >>"$package/Cargo.toml"
+    done
+    # f578dc5 holds the lists of all earlier releases, and each later one those of its predecessor.
+    for release in "${RELEASES[@]:4}"; do
+        take_lists "$release" "$package" >>"$package/Cargo.toml"
+    done
+    for features in lists leasehold/default leasehold/cli,leasehold/sim,leasehold/testbed variants; do
+        cargo check --quiet --keep-going --all-targets --features "$features" --manifest-path "$package/Cargo.toml" --target-dir "${CARGO_TARGET_DIR:-target}"
+    done
+    echo "$(grep -cF '[[example]]' "$package/Cargo.toml") released examples and API lists compile"
+}
+
+upgrade() {
+    local old=${OLD:-$directory/$LAST_RELEASE/target/debug/leasehold} new=${NEW:-} groups
+    if [[ -z ${OLD:-} && ! -x $old ]]; then
+        git cat-file -e "$LAST_RELEASE" || fail "commit $LAST_RELEASE is not in this clone: git fetch --unshallow"
+        git archive --prefix "$LAST_RELEASE/" "$LAST_RELEASE" | tar --extract --directory "$directory"
+        (cd "$directory/$LAST_RELEASE" && cargo build --quiet --locked --package leasehold --target-dir target)
+    fi
+    need_redis_py
+    [[ -n $new ]] || new=$(built leasehold)
+    for groups in 1 3; do
+        ci/release/releases/upgrade.py "$old" "$new" "$groups" impl/tests/golden/*/programs/lock.py
+    done
+    if [[ $EUID -eq 0 ]]; then LEASEHOLD=$new ci/cluster/wide.sh upgrade "$old"; else echo "not on a slow link: that needs root"; fi
+}
+
+# Uses of every public item, as modules of a test program. They replace those of the release before, which stay in git.
+record_programs() {
+    local json=${CARGO_TARGET_DIR:-target}/doc of_impl=impl/tests/golden/$release/programs of_model=model/tests/golden/$release/programs
+    local of_compat=impl/compat/tests/golden/$release/programs
+    mkdir "$of_impl" "$of_model"
+    mkdir -p "$of_compat"
+    # Only rustdoc may see RUSTC_BOOTSTRAP: cargo would build everything again for it.
+    printf '#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc -Z unstable-options --output-format json --document-hidden-items "$@"\n' >"$directory/rustdoc"
+    chmod +x "$directory/rustdoc"
+    rm -rf "$json"
+    RUSTDOC=$directory/rustdoc cargo doc --quiet --locked --workspace --no-deps --lib
+    record_paths "$json" "$of_impl" spec leasehold_{transport,engine,store,node,testbed,testkit} leasehold
+    record_paths "$json" "$of_model" model_checker model_distributed model
+    record_paths "$json" "$of_compat" cluster
+    rm -r "$json"
+    git rm --quiet -r {impl,impl/compat,model}"/tests/golden/$LAST_RELEASE/programs"
+    # The part `keys` compiles these tests, so they must name the new modules first.
+    sed -i "s/$LAST_RELEASE/$release/" impl/tests/releases/programs.rs impl/compat/tests/main.rs model/tests/releases.rs
+}
+
+# record_paths JSON_DIRECTORY TO CRATE...
+record_paths() {
+    local crate
+    for crate in "${@:3}"; do
+        ci/release/releases/paths.py "$1" "$crate" >"$2/${crate}_paths.rs"
+        # With that feature, which is for tests, `handlers::Rules` is another type.
+        [[ $crate != leasehold && $crate != leasehold_engine && $crate != leasehold_testkit ]] || echo '#[cfg(not(feature = "variants"))]' >>"$2/mod.rs"
+        [[ $crate != model_distributed ]] || echo '#[cfg(feature = "distributed")]' >>"$2/mod.rs"
+        echo "mod ${crate}_paths;" >>"$2/mod.rs"
+    done
+}
+
+program() {
+    if [[ -n ${PROGRAMS:-} ]]; then echo "$PROGRAMS/$1"; else built "$1"; fi
+}
+
+record_commands() {
+    ci/release/releases/commands.py "$(program leasehold)" >"impl/tests/golden/$release/commands.txt"
+    ci/release/releases/commands.py "$(program model)" >"model/tests/golden/$release/commands.txt"
+    ci/release/releases/commands.py "$(program benches)" >"benches/tests/golden/$release/commands.txt"
+}
+
+record_files() {
+    need_redis_py
+    ci/release/releases/files.py "$(program leasehold)" "$(program model)" {impl,model}"/tests/golden/$release"
+}
+
+# The tests that compare JSON keys, routes and metrics also write them, and so do the tests of reused segments and of the merged order.
+record_keys() {
+    need_solver z3
+    RECORD_RELEASE=$release cargo test --workspace --features model/distributed --locked --test all releases::
+}
+
+case ${1:-} in
+    '')
+        examples
+        upgrade
+        ;;
+    examples | upgrade) "$1" ;;
+    record)
+        git diff --quiet HEAD -- ':(glob)**/src/**' impl/examples || fail "the code differs from the commit's: commit it first"
+        release=$(git rev-parse --short=7 HEAD)
+        parts=("${@:2}")
+        ((${#parts[@]})) || parts=(programs commands files keys)
+        mkdir -p {impl,model,benches}"/tests/golden/$release"
+        for part in "${parts[@]}"; do
+            [[ $(type -t "record_$part") == function && $part != paths ]] || fail "there is no part '$part'"
+            "record_$part"
+        done
+        echo "recorded $release. CONTRIBUTING.md says where to name it, so that the tests hold later commits to it"
+        ;;
+    *) fail "usage: ci/release/releases.sh [examples | upgrade | record [PART...]]" ;;
+esac

@@ -1,0 +1,143 @@
+//! Starts a group from its snapshot and records: after a crash, after a stop, or for the first time.
+
+use leasehold_transport::Network;
+use spec::internal::apply::{Directory, MadeBy, Take};
+use spec::internal::checkpoint::begin_recovery;
+use spec::{Config, Effects, Input, LocalTime, Membership, Record, ServerSet, Slot, View};
+
+use super::group::Group;
+use crate::handlers;
+use crate::host::Host;
+use crate::host::barriers::Purpose;
+use crate::host::chain::last_update;
+use crate::host::follower_reads::FollowerReads;
+use crate::host::local_proposals::LocalProposals;
+use crate::host::local_reads::LocalReads;
+use crate::members::{self, Foundation};
+use crate::payload::Payload;
+use crate::server::error::GroupError;
+use crate::server::peers::peer_table::Peers;
+use crate::server::protocol::execute::Io;
+use crate::server::setup::Setup;
+use crate::server::snapshots::schedule::Progress;
+use crate::state_machine::StateMachine;
+use crate::storage::Storage;
+use crate::storage::checkpoint::{self, Start};
+use crate::storage::snapshot::Verified;
+use crate::trust::{LACKS_STATE, dispute_alarm, owner, start_applier};
+
+/// What a group starts from.
+pub(crate) struct GroupStart<'a, S> {
+    pub(crate) id: u16,
+    pub(crate) config: Config,
+    /// Its initial members and state, if it was created at run time.
+    pub(crate) foundation: Option<&'a Foundation>,
+    /// Its durable records, oldest first.
+    pub(crate) records: Vec<Record<Payload>>,
+    /// Its empty state machine.
+    pub(crate) machine: S,
+}
+
+impl<S: StateMachine> GroupStart<'_, S> {
+    /// Starts the handlers and executes their first effects. The group's committed updates are queued, and not applied yet.
+    /// `progress` is that of all other groups.
+    pub(crate) fn run<D: Storage, N: Network>(
+        self,
+        setup: &Setup,
+        io: &mut Io<D, N>,
+        peers: &mut Peers,
+        alarms: &mut Vec<String>,
+        progress: u64,
+        now: LocalTime,
+    ) -> Result<Group<S>, GroupError> {
+        let Self { id, config, foundation, mut records, machine } = self;
+        let founded = foundation.map(|foundation| {
+            records.splice(..0, foundation.records(setup.server));
+            checkpoint::founded(foundation, &machine)
+        });
+        let Start { mut durable, snapshot, alarms: damage } =
+            checkpoint::start(io.journal.storage(), id, founded.as_ref(), &records);
+        let protocol = snapshot.as_ref().map(|snapshot| &snapshot.head.protocol);
+        let unlogged = protocol.filter(|it| !checkpoint::is_logged(it.slot, &records)).cloned();
+        let slot = durable.lacks;
+        // Servers that are listed beside the founders may have joined by a change that is among what was lost.
+        let listed = setup.addresses.len().max(config.servers.into());
+        let voters = || members::latest(&durable).map_or(listed, |(_, it)| it.voters.len().into());
+        if slot > durable.history.committed() && voters() < 2 {
+            return Err(GroupError::Lost { group: id, slot, alarms: damage.join("; ") });
+        }
+        alarms.extend(damage);
+        let progress_of_snapshots = Progress::since(durable.history.base())
+            .with_size(snapshot.as_ref().map_or(0, |snapshot| snapshot.body.edition().bytes))
+            .with_unwritten(checkpoint::is_logged(durable.history.base().next(), &records));
+        drop(records); // Before the state is loaded, to lower the peak of memory.
+        let base = durable.history.base();
+        let is_new = durable.promised == View::NONE && durable.history.last() <= base;
+        let (trust, random) = (io.trusts.get(Some(id)), io.rng().next_u64());
+        let made_by = match setup.generation.incarnation() {
+            0 if base == Slot::NONE || foundation.is_some() => MadeBy::Init,
+            0 => MadeBy::Restore,
+            _ => MadeBy::Recover,
+        };
+        let (committed, owner) = (durable.history.committed(), owner(setup.cluster, setup.server, Some(id)));
+        let directory = Directory { trust, is_new, snapshot: base, committed, made_by, owner, random };
+        let applier = start_applier(directory, &machine);
+        let alarm = trust.dispute().and_then(|it| dispute_alarm(ServerSet::EMPTY, it.with));
+        alarms.extend(alarm.map(|it| format!("group {id}: {it}")));
+        // Before the machine applies anything. If the disk fails, the first step tries again and says so.
+        let _ = io.store_trust(Some(id), applier.trust());
+        let load = |snapshot: Verified| {
+            let is_needed = applier.take(base, last_update(&snapshot.head)) == Take::All;
+            let state = is_needed.then(|| snapshot.load(machine.loader()));
+            state.transpose().map(|state| (snapshot.head, state))
+        };
+        let incoming = snapshot.filter(|_| applier.resumes_from(base)).map(load).transpose()?;
+        let needs_peer = applier.wanted_snapshot().is_some() && incoming.is_none();
+        alarms.extend(needs_peer.then(|| format!("group {id}: {LACKS_STATE}")));
+        if let Some(record) = begin_recovery(&durable, setup.generation.incarnation()) {
+            // No extra sync is needed: the disk itself stores its incarnation, and if this record is lost the next start gets here again.
+            io.journal.append(id, &record);
+            durable.apply(record);
+        }
+        peers.know_incarnations(&durable.noted);
+        let proposals = LocalProposals::new(io.new_rng(), &config);
+        let local_reads = LocalReads::new(io.rng().next_u64(), &config);
+        let follower_reads = FollowerReads::new(io.rng().next_u64());
+        if let Some(recorder) = io.recorder() {
+            recorder.start(id, now, &config, &durable);
+        }
+        let mut effects = Effects::new();
+        let (replica, listed) = handlers::start(io.rules, config, durable, now, &mut effects)?;
+        let Membership { phase1_quorum, phase2_quorum, .. } = replica.epoch().membership;
+        if replica.recovering().is_some() && phase1_quorum.min(phase2_quorum) < 2 {
+            alarms.push(format!(
+                "group {id} had a quorum of one server, so this one recovers only if others have joined since. If none \
+                 has, it waits for ever: restore a backup, or run `leasehold refound`"
+            ));
+        }
+        let addresses = io.endpoint.addresses().clone();
+        let host =
+            Host::new(id, addresses, (machine, applier), (proposals, local_reads, follower_reads), incoming);
+        let mut group = Group::new(id, replica, host, progress_of_snapshots, now);
+        group.began_new = is_new.then_some(made_by);
+        if group.snapshots.is_unwritten()
+            && group.replica.repairing().is_none()
+            && group.replica.recovering().is_none()
+        {
+            // Earlier releases count on a file for every record, so the directory should soon have one again.
+            group.snapshots.ask_now();
+        }
+        io.execute(listed, &mut group, now);
+        // In an idle cluster the barrier also makes a slot of which a peer can take a new snapshot.
+        if needs_peer || applier.on_disk() > group.replica.applied() {
+            group.host.barriers().push(io.rng().next_u64(), Purpose::FindEnd);
+        }
+        if let Some(snapshot) = unlogged {
+            // A crash may come between a snapshot's file and its record. If the file is damaged later, only the record tells this
+            // server that it has lost state and must not vote.
+            group.log_checkpoint(snapshot, progress, &mut io.journal);
+        }
+        io.handle(&mut group, Input::Doubt(peers.doubted()), now);
+        Ok(group)
+    }
+}

@@ -1,0 +1,74 @@
+//! What servers tell each other and the operator while a state machine does not answer: that its copy is in doubt, or that it executes
+//! a slow read.
+
+use leasehold_transport::Network;
+use spec::internal::handover::Doubt;
+use spec::{LocalTime, ServerId, Span};
+
+use super::group::Group;
+use crate::clock::{Clock, millis};
+use crate::host::Reply;
+use crate::host::index_query::{INDEX_QUERY, IndexAnswer};
+use crate::peer_message::AddedMessage;
+use crate::server::core::Core;
+use crate::server::peers::endpoint::Endpoint;
+use crate::server::protocol::leadership::HUNG_AFTER;
+use crate::state_machine::StateMachine;
+use crate::storage::Storage;
+use crate::wire::{Answer, Ask, Request, Response};
+
+/// A peer repeats its news at least with each heartbeat, so this allows for some loss.
+const BELIEVED_FOR: Span = millis(1_000);
+
+impl<S: StateMachine> Group<S> {
+    pub(crate) fn on_doubt(&mut self, from: ServerId, doubt: Doubt, now: LocalTime) {
+        self.doubted_until.insert(from, now + BELIEVED_FOR);
+        self.host.digest().on_dispute(from, doubt.slot);
+    }
+
+    pub(crate) fn on_slow_read(&mut self, number: u64, now: LocalTime) {
+        self.host.slow_reads.on_notice(number, now + BELIEVED_FOR);
+    }
+
+    pub(crate) fn tell_members(&self, message: &AddedMessage, endpoint: &mut Endpoint<impl Network>) {
+        let others = self.replica.epoch().membership.members().filter(|&it| it != self.replica.config().me);
+        others.for_each(|to| endpoint.send_added(to, self.id, message));
+    }
+}
+
+/// Tells the peers of each copy that is in doubt, and asks them what may end the doubt. Call it with each heartbeat.
+pub(crate) fn share_doubts(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+    for group in core.groups.hosted_mut() {
+        let Some(doubt) = group.host.doubt() else { continue };
+        group.tell_members(&AddedMessage::Doubt(doubt), &mut core.io.endpoint);
+        group.host.digest().on_dispute(core.setup.server, doubt.slot);
+        if group.host.seen().applier.needs_log_end() {
+            // A server that recovers or joins may know no leader.
+            let number = *group.host.log_end_question.get_or_insert_with(|| core.io.rng().next_u64());
+            for peer in group.replica.epoch().membership.voters.iter().filter(|&it| it != core.setup.server) {
+                let Some(address) = core.io.endpoint.address(peer) else { continue };
+                let ask = Ask::Read(INDEX_QUERY.into());
+                core.io.endpoint.ask(address, group.id, Request { number, ask });
+            }
+        }
+    }
+}
+
+/// Answers the [index queries](crate::host::index_query) that the handlers have let through.
+pub(crate) fn answer_index_queries(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    replies: &mut Vec<Reply>,
+    now: LocalTime,
+) {
+    while let Some((id, (to, number, as_of))) =
+        { core.groups.hosted_mut().find_map(|it| Some((it.id, it.host.indexed.pop()?))) }
+    {
+        let host = core.groups.get(id).map(|it| &it.host).filter(|it| !it.may_lack_groups(as_of));
+        let answer = host.map(|host| IndexAnswer {
+            is_stuck: host.seen().applier.is_in_doubt() || host.delay(now) >= HUNG_AFTER,
+            groups: core.groups.directory().iter().map(|(id, _)| id).collect(),
+        });
+        let value = answer.map(|it| it.encode()).unwrap_or_default().into();
+        replies.push(Reply::Client(to, id, Response { number, answer: Answer::Value { value, as_of } }));
+    }
+}

@@ -1,0 +1,104 @@
+//! Feeds snapshots and chosen values to the paths of lagging servers, as fast as those have room. All groups share that room.
+
+use leasehold_transport::Network;
+use spec::internal::timeouts;
+use spec::{Input, LocalTime, Message, ServerId, ServerSet, Slot};
+
+use super::catch_up::CatchUp;
+use super::peer_table::Peers;
+use crate::clock::Clock;
+use crate::server::core::Core;
+use crate::server::groups::group::Group;
+use crate::server::protocol::execute::Io;
+use crate::state_machine::StateMachine;
+use crate::storage::Storage;
+
+/// A server that lags asks at each renewal, so its questions are dropped after so many election timeouts without one.
+const PATIENCE_TIMEOUTS: i64 = 4;
+
+/// Keeps a question for chosen values until [`send`]. Returns false if the answer has no values, and the handlers should get it now.
+pub(crate) fn keeps_question(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    (id, from): (u16, ServerId),
+    (first, last): (Slot, Slot),
+    now: LocalTime,
+) -> bool {
+    let has_values =
+        |it: &&mut Group<_>| it.replica.history().base() < first && first <= it.replica.history().committed();
+    let Some(Group { replica, lagging, .. }) = core.groups.get_mut(id).filter(has_values) else {
+        return false;
+    };
+    let catch_up = lagging.entry(from).or_insert_with(|| CatchUp::new(id, now));
+    catch_up.on_question((first, last), replica, core.io.endpoint.holds(from), now);
+    true
+}
+
+pub(crate) fn send(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+    let is_busy = |group: &Group<_>| !group.lagging.is_empty() || group.sending.next().is_some();
+    if !core.groups.hosted().any(is_busy) {
+        return;
+    }
+    let now = core.clock.now();
+    core.check_clock();
+    let Core { groups, io, peers, setup, .. } = core;
+    let mut busy: Vec<_> = groups.hosted_mut().filter(|it| is_busy(it)).collect();
+    // The first may take all the room.
+    let first = usize::try_from(io.rng().below(busy.len() as u64)).unwrap_or(0);
+    busy.rotate_left(first);
+    for group in busy {
+        for to in group.lagging.keys().copied().collect::<ServerSet>().iter() {
+            send_chosen(group, to, io, peers, now);
+        }
+        note_who_skips_proposals(group, peers, now);
+        let may_send = |slot| group.host.vouches_for(slot);
+        for least in group.sending.serve(
+            group.id,
+            io.journal.storage(),
+            &mut io.endpoint,
+            setup.datagram_bytes,
+            &may_send,
+        ) {
+            group.snapshots.ask(least, group.replica.applied(), now);
+        }
+    }
+}
+
+fn send_chosen(
+    group: &mut Group<impl StateMachine>,
+    to: ServerId,
+    io: &mut Io<impl Storage, impl Network>,
+    peers: &Peers,
+    now: LocalTime,
+) {
+    while let room @ 1.. = io.endpoint.room_for_bulk(to)
+        && !io.answers.is_spent(to, group.replica.config())
+        && let Some(incarnation) = peers.incarnation_of(to)
+        && let Some((first, last)) =
+            group.lagging.get_mut(&to).and_then(|it| it.take(room, &group.replica, io.endpoint.holds(to)))
+    {
+        io.handle(
+            group,
+            Input::Receive { from: to, incarnation, message: Message::CatchUp { first, last } },
+            now,
+        );
+    }
+    let Some(catch_up) = group.lagging.get_mut(&to) else { return };
+    if !io.endpoint.is_paced(to) {
+        catch_up.forget_questions(); // Only its next question shows that it wants more.
+    }
+    if !catch_up.tidy(
+        io.endpoint.holds(to),
+        group.replica.config().election_timeout.times(PATIENCE_TIMEOUTS),
+        now,
+    ) {
+        group.lagging.remove(&to);
+    }
+}
+
+/// Tells the handlers whose paths are full, and who answers.
+fn note_who_skips_proposals(group: &mut Group<impl StateMachine>, peers: &Peers, now: LocalTime) {
+    let waiting = group.lagging.iter().filter(|(_, it)| it.is_waiting()).map(|(&server, _)| server).collect();
+    let up = peers.who_has(Slot::NONE, group.id, now - group.replica.config().renew_interval.times(2));
+    let skipped = timeouts::skipped(&group.replica, waiting, up);
+    group.lagging.iter_mut().for_each(|(&server, it)| it.skips_proposals = skipped.contains(server));
+}

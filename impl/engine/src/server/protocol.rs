@@ -1,0 +1,9 @@
+//! The way into the handlers and out again: messages become inputs, and effects are carried out.
+
+pub(crate) mod batching;
+pub(crate) mod delays;
+pub(crate) mod dispatch;
+pub(crate) mod execute;
+pub(crate) mod journal;
+pub(crate) mod leadership;
+pub(crate) mod tracing;

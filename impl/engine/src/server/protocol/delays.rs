@@ -1,0 +1,92 @@
+//! Measures what delays answers: syncs, round trips and long messages. [`spec::internal::timeouts`] decides what follows.
+
+use leasehold_transport::Network;
+use leasehold_transport::internal::Key;
+use litemap::LiteMap;
+use spec::internal::timeouts::Forwarded;
+use spec::{LocalTime, Message, Role, ServerId, ServerSet, Slot, Span};
+
+use crate::clock::millis;
+use crate::handlers::Replica;
+use crate::payload::Payload;
+use crate::peer_message::SyncTimes;
+use crate::server::peers::delivery::{self, proposal_key};
+use crate::server::peers::endpoint::Endpoint;
+
+/// A peer's word counts until it has missed two heartbeats.
+pub(crate) const HEARD_WITHIN: Span = millis(600);
+/// Is added to each round trip, which is measured without the time that either process waits for a processor.
+pub(crate) const SCHEDULING: Span = millis(10);
+
+/// What concerns all groups.
+#[derive(Debug, Default)]
+pub(crate) struct Delays {
+    /// The sync times that each peer has last reported, and when.
+    pub(crate) slow_syncs: LiteMap<ServerId, (SyncTimes, LocalTime)>,
+    /// When the disk had room again.
+    pub(crate) resumed_at: Option<LocalTime>,
+}
+
+/// A group's messages that are not answered yet.
+#[derive(Debug, Default)]
+pub(crate) struct InTransit {
+    /// The candidate that was last promised something, and the parts of that promise.
+    promise: Option<(ServerId, Vec<Key>)>,
+    /// A leader's oldest proposal, and the servers that have had a whole copy of it.
+    proposal: Option<(Key, ServerSet)>,
+    pub(crate) next_at_retry: Option<Slot>,
+    pub(crate) forwarded: Option<Forwarded>,
+}
+
+impl InTransit {
+    pub(crate) fn note_promise(
+        &mut self,
+        group: u16,
+        to: ServerId,
+        promise: &Message<Payload>,
+        endpoint: &Endpoint<impl Network>,
+    ) {
+        let (_, Some(key)) = delivery::of_protocol(group, promise) else { return };
+        let mut parts = self
+            .promise
+            .take()
+            .filter(|(candidate, _)| *candidate == to)
+            .map_or_else(Vec::new, |(_, parts)| parts);
+        // The latest may still wait for the disk. A short part overtakes it.
+        let latest = parts.pop().filter(|&it| it != key);
+        parts.retain(|&it| it != key && endpoint.holds(to)(it));
+        parts.extend(latest.into_iter().chain([key]));
+        self.promise = Some((to, parts));
+    }
+
+    /// If this server's promise is still travelling: for how long none of it has arrived.
+    pub(crate) fn promise_silent_for(&self, endpoint: &Endpoint<impl Network>) -> Option<Span> {
+        let (to, parts) = self.promise.as_ref()?;
+        parts.iter().filter_map(|&part| endpoint.silent_for(*to, part)).min()
+    }
+
+    /// The voters at which a leader's oldest proposal is arriving. Later copies do not count, or a voter that refuses each would hide
+    /// a stall. So this is also called before each repetition.
+    pub(crate) fn proposal_arrives_at(
+        &mut self,
+        group: u16,
+        replica: &Replica,
+        endpoint: &Endpoint<impl Network>,
+    ) -> ServerSet {
+        let Role::Leading(leading) = replica.role() else { return ServerSet::EMPTY };
+        let Some((&slot, proposal)) = leading.proposals.first_key_value() else { return ServerSet::EMPTY };
+        let (key, awaited) = (
+            proposal_key(group, leading.view, slot),
+            replica.epoch().membership.voters.without(proposal.votes),
+        );
+        let before =
+            self.proposal.filter(|(known, _)| *known == key).map_or(ServerSet::EMPTY, |(_, served)| served);
+        let served = before.union(awaited.iter().filter(|&it| !endpoint.holds(it)(key)).collect());
+        self.proposal = Some((key, served));
+        awaited
+            .without(served)
+            .iter()
+            .filter(|&it| endpoint.silent_for(it, key) == Some(Span::ZERO))
+            .collect()
+    }
+}

@@ -1,0 +1,667 @@
+//! Dispatch: gives each message of a peer and each request of a client to the part that handles it, and sends the replies.
+
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+
+use leasehold_transport::{self as transport, Network, Peer, Received, decode};
+use spec::internal::Run;
+use spec::internal::lineage::brings_history;
+use spec::{
+    Change, Command, Incarnation, Input, LocalTime, Membership, Message, Refusal, RequestId, ServerId, Slot,
+    Span, View,
+};
+
+use super::leadership;
+use crate::clock::{Clock, millis};
+use crate::failure::Failure;
+use crate::generation::Generation;
+use crate::host::chain::marked_version;
+use crate::host::{Reply, ReplyTo, follower_reads};
+use crate::panic_context::PanicContext;
+use crate::payload::Payload;
+use crate::peer_message::{AddedMessage, PeerMessage};
+use crate::server::clients::admission::{Admission, Asker, Intake};
+use crate::server::clients::member_news::{MEMBERS_REQUEST, MemberNews};
+use crate::server::core::Core;
+use crate::server::error::Stopped;
+use crate::server::groups::group::Group;
+use crate::server::groups::{directory, membership};
+use crate::server::peers::answer_budget::may_ask_for_values;
+use crate::server::peers::endpoint::Endpoint;
+use crate::server::peers::{bulk, upkeep};
+use crate::settings::Settings;
+use crate::state_machine::{ANSWER_BYTES_MAX, StateMachine};
+use crate::storage::Storage;
+use crate::wire::{Answer, Ask, GROUP, Request, Response, StateHash};
+
+/// Maximum datagrams per step, so that timers and clients are not starved.
+const DATAGRAMS_PER_STEP_MAX: usize = 1024;
+/// Stands for this server's forwarders where they are clients of its own replicas. No datagram comes from it.
+const FORWARDER: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
+const FAILURE_ALARM_EVERY: Span = millis(60_000);
+
+#[derive(Debug, Default)]
+pub(crate) struct Dispatch {
+    pub(crate) intake: Intake,
+    failure_alarm_at: Option<LocalTime>,
+    member_news: MemberNews,
+    /// The latest datagram; kept to reuse its allocation.
+    received: Received,
+    replies: Vec<Reply>,
+    /// The sender of the latest message that the handlers were given, and the generation that it was taken to have.
+    heard: Option<(ServerId, Generation)>,
+}
+
+impl Dispatch {
+    /// Receives pending datagrams, up to the limit per step.
+    pub(crate) fn receive(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    ) -> Result<(), Stopped> {
+        if core.groups.has_all_machines() {
+            for (group, from, request) in self.intake.take_parked() {
+                self.on_request(core, group, from, request, core.clock.now());
+            }
+        }
+        // Moved out of `self`, because its contents are borrowed while the handlers run.
+        let mut received = std::mem::take(&mut self.received);
+        for _ in 0..DATAGRAMS_PER_STEP_MAX {
+            if !core.io.endpoint.receive(&mut received)? {
+                break;
+            }
+            core.note_arrival();
+            self.on_datagram(core, &received);
+        }
+        self.received = received;
+        Ok(())
+    }
+
+    fn on_datagram(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+        received: &Received,
+    ) {
+        let (from, now) = (received.from, core.clock.now());
+        match received.sender {
+            // A joining server may send before this one knows of it.
+            transport::Sender::Server(id) if core.io.endpoint.address(ServerId(id)).is_none() => {}
+            transport::Sender::Server(id) if is_current_peer(core, ServerId(id), received) => {
+                for (group, body) in received.messages() {
+                    let message = || PeerMessage::decode(body).ok();
+                    let _context = PanicContext::new(|| (group, id, message()));
+                    self.on_message(core, group, ServerId(id), body, now);
+                }
+            }
+            transport::Sender::Server(_) => core.io.endpoint.drop_datagram(),
+            transport::Sender::Client(_) => {
+                let mut has_operation = false;
+                for (group, body) in received.messages() {
+                    let _context = PanicContext::new(|| (group, from, decode::<Request>(body).ok()));
+                    match decode::<Request>(body) {
+                        Ok(request) => {
+                            // A program that only inspects a server expects nothing but its answer.
+                            if !has_operation
+                                && !matches!(
+                                    request.ask,
+                                    Ask::Status | Ask::Settings | Ask::Members | Ask::Learnt(_)
+                                )
+                            {
+                                has_operation = true;
+                                self.replies.extend(news_for(&mut self.member_news, core, from, now));
+                            }
+                            self.on_request(core, group, (from, received.peer), request, now);
+                        }
+                        Err(_) => core.io.endpoint.drop_frame(),
+                    }
+                }
+            }
+        }
+    }
+
+    fn on_request(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+        id: u16,
+        (address, peer): (SocketAddr, Peer),
+        request: Request,
+        now: LocalTime,
+    ) {
+        let (Request { number, ask }, is_disk_full) = (request, core.is_disk_full());
+        let is_stalled = ask == Ask::Status && core.reporter().stalled().is_some();
+        if let Some(answer) = answer_as_outsider(core, id, &ask, address, now) {
+            return self.replies.push(Reply::Client(address, id, Response { number, answer }));
+        }
+        let Some(Group { host, replica, .. }) = core.groups.get_mut(id) else {
+            return core.io.endpoint.drop_frame();
+        };
+        let reply_to = ReplyTo::Client { address, number };
+        let admission = self.intake.gate.map_or(Admission::Pass, |gate| gate(&ask));
+        let needs_operator = |update: &Payload| host.machine().is_none_or(|it| it.needs_operator(&update.0));
+        let needs_machine =
+            matches!(ask, Ask::Since(_)) || matches!(ask, Ask::Update(_)) && !peer.may_operate();
+        let answer = match ask {
+            _ if admission == Admission::Refuse => {
+                return self.replies.push(Reply::Failed(address, id, number, Failure::Merged));
+            }
+            Ask::ReadStale(query) if admission == Admission::Divert => {
+                return self.intake.diverted.push((Asker { address, group: id, number }, query));
+            }
+            Ask::Open { .. }
+            | Ask::Update(_)
+            | Ask::Read(_)
+            | Ask::ReadHere(_)
+            | Ask::Transfer(_)
+            | Ask::Change(_)
+                if is_disk_full =>
+            {
+                Some(Answer::Redirect { view: View::NONE, leader: None })
+            }
+            Ask::Open { .. } | Ask::Update(_) | Ask::Transfer(_) if !peer.may_write() => {
+                Some(Answer::Forbidden)
+            }
+            Ask::Update(update) if marked_version(&update.value.0).is_some() => Some(Answer::Forbidden),
+            Ask::Change(_) if !peer.may_operate() => Some(Answer::Forbidden),
+            Ask::Open { .. } | Ask::Update(_) if host.is_full() => Some(Answer::Busy),
+            _ if needs_machine && host.machine().is_none() => {
+                (!self.intake.park((id, (address, peer), Request { number, ask }))).then_some(Answer::Busy)
+            }
+            Ask::Update(update) if !peer.may_operate() && needs_operator(&update.value) => {
+                Some(Answer::Forbidden)
+            }
+            Ask::Open { nonce } => {
+                host.await_request(RequestId::Open { nonce }, reply_to, now);
+                core.batch_command(id, Command::Open { nonce });
+                None
+            }
+            Ask::Update(update) => {
+                let (session, sequence) = (update.session, update.sequence);
+                host.await_request(RequestId::Update { session, sequence }, reply_to, now);
+                core.batch_command(id, Command::Update(update));
+                None
+            }
+            Ask::Read(query) => {
+                core.batch_read(id, reply_to, query);
+                None
+            }
+            Ask::ReadHere(query) => match replica.leader_hint().and_then(|it| core.io.endpoint.address(it)) {
+                Some(leader) => {
+                    let number = follower_reads::push(host.follower_reads(), reply_to, query, now);
+                    let ask = Ask::Read(Payload::default());
+                    core.io.endpoint.ask(leader, id, Request { number, ask });
+                    None
+                }
+                None => {
+                    core.batch_read(id, reply_to, query); // This server leads, or knows no leader.
+                    None
+                }
+            },
+            Ask::ReadStale(query) => return host.read(Slot::NONE, reply_to, query, &mut self.replies),
+            Ask::Since(first) => host.changes_since(first, replica),
+            Ask::Learnt(slot) => Some(Answer::Learnt(replica.history().committed_command(slot).cloned())),
+            // As silent as when a sync blocks this thread, so that nobody counts on this server.
+            Ask::Status if is_stalled => None,
+            Ask::Status => core.reporter().status(id).map(|status| Answer::Status(Box::new(status))),
+            Ask::Settings => settings_now(core).map(Answer::Settings),
+            Ask::Transfer(to) => Some(leadership::on_transfer(core, id, to)),
+            Ask::Members => core.roster(id).map(|roster| Answer::Members(Box::new(roster.members()))),
+            Ask::Change(change) => on_change(core, id, change, reply_to, now),
+        };
+        self.replies.extend(answer.map(|answer| Reply::Client(address, id, Response { number, answer })));
+    }
+
+    fn on_message(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+        group: u16,
+        from: ServerId,
+        body: &[u8],
+        now: LocalTime,
+    ) {
+        let (peers, endpoint, alarms) = (&mut core.peers, &mut core.io.endpoint, &mut core.alarms);
+        let (decoded, inherited) = match AddedMessage::decode(body) {
+            Some(AddedMessage::InheritedHash(hash, slot)) => (Ok(PeerMessage::StateHash(hash)), slot),
+            Some(AddedMessage::SlowSync(sync)) => {
+                core.delays.slow_syncs.insert(from, (sync, now));
+                return;
+            }
+            Some(AddedMessage::LogReport(report)) => {
+                return alarms.extend(peers.on_log_report(from, report, endpoint));
+            }
+            Some(AddedMessage::Doubt(doubt)) => {
+                return core.groups.get_mut(group).into_iter().for_each(|it| it.on_doubt(from, doubt, now));
+            }
+            Some(AddedMessage::SlowRead(read)) => {
+                return core.groups.get_mut(group).into_iter().for_each(|it| it.on_slow_read(read, now));
+            }
+            None => (PeerMessage::decode(body), 0),
+        };
+        let message = match decoded {
+            Ok(PeerMessage::Lineage(_)) => return, // `is_current_peer` has taken it.
+            Ok(PeerMessage::LogExtent(extent)) => return alarms.extend(peers.on_extent(from, extent)),
+            Ok(PeerMessage::Fenced(fenced)) => return peers.on_fenced(from, fenced),
+            Ok(PeerMessage::Settings { settings, asks }) => {
+                return alarms.extend(peers.on_settings(from, settings, asks, endpoint));
+            }
+            // Fencing comes first: the peer may know that this server's disk was wiped.
+            Ok(_) if peers.lineage.is_foreign(from) => return,
+            Ok(PeerMessage::Heartbeat(heartbeat)) => return upkeep::on_heartbeat(core, from, *heartbeat),
+            Ok(PeerMessage::Paths(paths)) => return core.mesh.on_told(from, paths, now),
+            Ok(_) if !peers.agrees(from, endpoint) => return,
+            Ok(PeerMessage::Announcement(address)) => return drop(peers.announced.insert(from, address)),
+            Ok(message) => message,
+            Err(_) => return endpoint.drop_frame(),
+        };
+        let Some(incarnation) = peers.incarnation_of(from) else { return peers.ask(from, endpoint) };
+        if let Some(remote) = core.groups.remote_mut(group) {
+            match message {
+                PeerMessage::Request(_) | PeerMessage::Response(_) | PeerMessage::Failed(..) => {}
+                // A replica that lags may ask anybody. Other protocol messages go only to members, and to servers that ask for them.
+                PeerMessage::Protocol(Message::CatchUp { .. }) => return,
+                PeerMessage::Protocol(_) | PeerMessage::Proposals(_) | PeerMessage::Votes(_) => {
+                    return remote.note_addressed();
+                }
+                _ => return,
+            }
+        }
+        match message {
+            PeerMessage::Protocol(_)
+            | PeerMessage::Proposals(_)
+            | PeerMessage::Votes(_)
+            | PeerMessage::TimeoutNow
+            | PeerMessage::SnapshotPiece(_)
+                if core.is_disk_full() => {}
+            PeerMessage::Read { number, .. } if core.is_disk_full() => {
+                self.replies.push(Reply::Server(from, group, number, None));
+            }
+            // To the handlers it is lost. So this server lags, as behind a slow link, and its backlog stays bounded.
+            PeerMessage::Protocol(message)
+                if core.groups.get(group).is_some_and(|it| it.has_no_room_for(&message)) => {}
+            PeerMessage::Proposals(_) if core.groups.get(group).is_some_and(|it| it.host.is_full()) => {}
+            // Its sender repeats it until it has applied it. It cannot answer before it has caught up, so nothing is lost.
+            PeerMessage::Protocol(Message::Forward(command))
+                if core.groups.get(group).is_some_and(|it| takes_a_slot_for_each_copy(it, &command))
+                    && core.survey.lags(group, from, now) => {}
+            PeerMessage::Protocol(Message::CatchUp { first, last })
+                if bulk::keeps_question(core, (group, from), (first, last), now) => {}
+            PeerMessage::Protocol(request)
+                if may_ask_for_values(&request)
+                    && core
+                        .groups
+                        .get(group)
+                        .is_some_and(|it| core.io.answers.is_spent(from, it.replica.config())) => {}
+            PeerMessage::Protocol(it) => self.on_run(core, group, (from, incarnation), Run::One(it), now),
+            PeerMessage::Proposals(it) => {
+                self.on_run(core, group, (from, incarnation), Run::Propose(it), now);
+            }
+            PeerMessage::Votes(it) => self.on_run(core, group, (from, incarnation), Run::Accept(it), now),
+            PeerMessage::TimeoutNow => {
+                core.end_batches(); // The sender's last proposals come first.
+                core.input(group, Input::Campaign);
+            }
+            PeerMessage::SnapshotAsk(ask) => {
+                if let Some(group) = core.groups.get_mut(group) {
+                    group.sending.on_request(from, ask, now);
+                }
+            }
+            PeerMessage::SnapshotPiece(piece) => {
+                if let Some(group) = core.groups.get_mut(group) {
+                    group.fetching.on_piece(from, piece, now);
+                }
+            }
+            PeerMessage::StateHash(hash) => on_hash(core, (group, from), hash, inherited),
+            PeerMessage::Read { number, query } => {
+                core.batch_read(group, ReplyTo::Server(from, number), query);
+            }
+            PeerMessage::ReadAnswer { number, value } => {
+                if let Some(group) = core.groups.get_mut(group) {
+                    group.host.local_reads().on_answer(number, value.map(|value| value.0.to_vec()), now);
+                }
+            }
+            PeerMessage::Failed(number, failure) => {
+                if let Some(group) = core.groups.get_mut(group) {
+                    group.host.local_reads().end(number, Err(failure.of_read()));
+                    if let Some((ReplyTo::Client { address, number }, ..)) =
+                        group.host.follower_reads().remove(number)
+                    {
+                        self.replies.push(Reply::Failed(address, group.id, number, failure));
+                    }
+                }
+                core.groups.used_forwarder(group).into_iter().for_each(|it| it.on_failure(number, failure));
+            }
+            PeerMessage::Request(request) => {
+                if let Some(address) = core.io.endpoint.address(from) {
+                    let peer = Peer::Server { id: from.0, generation: 0 };
+                    self.on_request(core, group, (address, peer), request, now);
+                }
+            }
+            PeerMessage::Response(response) => self.on_response(core, group, response, now),
+            PeerMessage::Heartbeat(_)
+            | PeerMessage::Paths(_)
+            | PeerMessage::Settings { .. }
+            | PeerMessage::LogExtent(_)
+            | PeerMessage::Fenced(_)
+            | PeerMessage::Announcement(_)
+            | PeerMessage::Lineage(_) => {}
+        }
+    }
+
+    fn on_run(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+        group: u16,
+        sender @ (from, _): (ServerId, Incarnation),
+        run: Run<Payload>,
+        now: LocalTime,
+    ) {
+        self.heard = core.peers.generation_of(from).map(|generation| (from, generation));
+        if matches!(&run, Run::Propose(_)) || matches!(&run, Run::One(message) if brings_history(message)) {
+            core.peers.lineage.on_history_from(from);
+        }
+        core.peers.note_progress(from, group, &run, now);
+        core.batch_run(group, sender, run, now);
+    }
+
+    /// Handles a peer's response to the survey, to a forwarded request, or to a follower's read.
+    fn on_response(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+        id: u16,
+        Response { number, answer }: Response,
+        now: LocalTime,
+    ) {
+        match answer {
+            Answer::Status(status) => {
+                core.groups.directory_mut().note_committed(id, status.epoch, status.committed);
+                core.survey.on_answer(id, number, *status, now);
+            }
+            Answer::Members(members) if core.groups.directory().epoch(id).is_some() => {
+                core.groups.directory_mut().learn(id, &members.epoch, members.committed);
+            }
+            Answer::Value { as_of, .. }
+                if core.groups.get(id).is_some_and(|it| it.host.log_end_question == Some(number)) =>
+            {
+                core.groups.get_mut(id).into_iter().for_each(|it| it.host.on_log_end(as_of));
+            }
+            answer => {
+                let reads = core.groups.get_mut(id).map(|group| group.host.follower_reads());
+                let redirected = match (reads, &answer) {
+                    (Some(reads), Answer::Redirect { .. }) => reads.remove(number),
+                    (Some(reads), &Answer::Value { as_of, .. }) => {
+                        reads.on_index(number, as_of);
+                        None
+                    }
+                    _ => None,
+                };
+                if let Some((ReplyTo::Client { address, number }, ..)) = redirected {
+                    self.replies.push(Reply::Client(address, id, Response { number, answer }));
+                } else if let Some(forwarder) = core.groups.used_forwarder(id) {
+                    forwarder.on_response(Response { number, answer }, now);
+                }
+            }
+        }
+    }
+
+    /// Sends the forwarders' requests: to a group's members or, while none of them is known to lead, to any server.
+    pub(crate) fn forward(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    ) {
+        let (now, me) = (core.clock.now(), core.setup.server);
+        for id in core.groups.forwarded_ids() {
+            let (endpoint, leader) = (&core.io.endpoint, core.survey.leader(id, &core.groups, now));
+            let is_asked = |server| leader.is_none() || core.groups.directory().is_member(id, server);
+            let servers = endpoint.addresses().iter().filter(|(server, _)| is_asked(**server));
+            let servers = servers.map(|(_, &address)| address).collect();
+            let (leader, own) = (leader.and_then(|leader| endpoint.address(leader)), endpoint.address(me));
+            let Some(forwarder) = core.groups.used_forwarder(id) else { continue };
+            forwarder.set_servers(servers, leader, now);
+            forwarder.follow_paths(id, core.io.endpoint.socket_mut(), now);
+            for (to, request) in forwarder.poll(now) {
+                if Some(to) == own || core.leads(id) {
+                    // This server may have become a member, and even the leader, since the request began.
+                    core.note_arrival();
+                    self.on_request(
+                        core,
+                        id,
+                        (FORWARDER, Peer::Server { id: me.0, generation: 0 }),
+                        request,
+                        core.clock.now(),
+                    );
+                } else {
+                    core.io.endpoint.ask(to, id, request);
+                }
+            }
+        }
+    }
+
+    pub(crate) fn take_heard(&mut self) -> Option<(ServerId, Generation)> {
+        self.heard.take()
+    }
+
+    /// Where replies wait for [`Self::send_replies`].
+    pub(crate) fn replies(&mut self) -> &mut Vec<Reply> {
+        &mut self.replies
+    }
+
+    pub(crate) fn send_replies(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+        now: LocalTime,
+    ) {
+        for reply in self.replies.drain(..) {
+            match unless_too_long(reply, &core.io.endpoint) {
+                Reply::Failed(FORWARDER, group, number, failure) => {
+                    core.groups
+                        .used_forwarder(group)
+                        .into_iter()
+                        .for_each(|it| it.on_failure(number, failure));
+                }
+                Reply::Failed(to, group, number, failure) => {
+                    core.io.endpoint.fail(to, group, number, failure);
+                    if self.failure_alarm_at <= Some(now) {
+                        self.failure_alarm_at = Some(now + FAILURE_ALARM_EVERY);
+                        core.alarms.push(format!(
+                            "group {group} has failed a request from {to}: {}",
+                            cause(failure)
+                        ));
+                    }
+                }
+                Reply::Client(FORWARDER, group, response) => {
+                    if let Some(forwarder) = core.groups.used_forwarder(group) {
+                        forwarder.on_response(response, now);
+                    }
+                }
+                Reply::Client(
+                    address,
+                    group,
+                    response @ Response { answer: Answer::Status(_) | Answer::Members(_), .. },
+                ) if core.io.endpoint.takes_paths(address) => {
+                    let hosted = core.groups.hosted().filter(|_| group == GROUP);
+                    for (id, doubt) in hosted.filter_map(|it| Some((it.id, it.host.doubt()?))) {
+                        core.io.endpoint.tell_client(address, id, &AddedMessage::Doubt(doubt));
+                    }
+                    let mut paths = core.reporter().paths();
+                    paths
+                        .transfers
+                        .extend(core.mesh.all().transfers.iter().filter(|it| it.from != core.setup.server));
+                    core.io.endpoint.answer_with(address, group, &response, &paths);
+                }
+                Reply::Client(address, group, response) => {
+                    core.io.endpoint.answer(address, group, response);
+                }
+                Reply::Server(to, group, number, value) => {
+                    core.io.endpoint.send(to, group, &PeerMessage::ReadAnswer { number, value });
+                }
+            }
+        }
+    }
+}
+
+fn on_hash(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    (group, from): (u16, ServerId),
+    hash: StateHash,
+    inherited: u64,
+) {
+    if let Some((group, generation)) = core.groups.get_mut(group).zip(core.peers.generation_of(from)) {
+        let digest = group.host.digest();
+        digest.note_generation(from, generation);
+        digest.report(from, hash, inherited);
+    }
+}
+
+/// The first group's members, if this client may not know them yet.
+fn news_for(
+    news: &mut MemberNews,
+    core: &Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    client: SocketAddr,
+    now: LocalTime,
+) -> Option<Reply> {
+    let (directory, addresses) = (core.groups.directory(), core.io.endpoint.addresses());
+    if !news.take_due(client, directory.epoch(GROUP)?.name, addresses.len(), now) {
+        return None;
+    }
+    let members = membership::hearsay(directory, GROUP, core.setup.server, None, addresses)?;
+    Some(Reply::Client(
+        client,
+        GROUP,
+        Response { number: MEMBERS_REQUEST, answer: Answer::Members(Box::new(members)) },
+    ))
+}
+
+/// The reply, or a failure in its place.
+fn unless_too_long(reply: Reply, endpoint: &Endpoint<impl Network>) -> Reply {
+    let (to, group, number, value) = match &reply {
+        Reply::Client(
+            to,
+            group,
+            Response { number, answer: Answer::Value { value, .. } | Answer::Applied { result: value, .. } },
+        ) => (Some(*to), *group, *number, value),
+        Reply::Server(to, group, number, Some(value)) => (endpoint.address(*to), *group, *number, value),
+        _ => return reply,
+    };
+    let bytes = value.0.len();
+    match to {
+        Some(to) if !endpoint.carries(to, bytes) && to != FORWARDER => {
+            Reply::Failed(to, group, number, Failure::TooLong { bytes })
+        }
+        _ => reply,
+    }
+}
+
+fn cause(failure: Failure) -> String {
+    match failure {
+        Failure::TooLong { bytes } if bytes <= ANSWER_BYTES_MAX => {
+            format!("the answer has {bytes} bytes, and its release takes only 1 MiB. Upgrade it")
+        }
+        _ => failure.reason(false).to_string(),
+    }
+}
+
+/// Whether no session tells the handlers that they have applied a request before.
+fn takes_a_slot_for_each_copy(group: &Group<impl StateMachine>, command: &Command<Payload>) -> bool {
+    match command {
+        Command::Open { .. } => true,
+        Command::Update(update) => group.replica.sessions().last(update.session).is_none(),
+        Command::NoOp | Command::Change(_) => false,
+    }
+}
+
+/// Whether a datagram really is from the current generation of this cluster's server `id`.
+fn is_current_peer(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    id: ServerId,
+    received: &Received,
+) -> bool {
+    let Some(address) = core.io.endpoint.address(id) else { return false };
+    let (now, generation) = (core.clock.now(), Generation::of_number(received.generation));
+    if received.from != address {
+        core.telemetry.note_twin(id, received.from, now);
+    }
+    if id == core.setup.server || received.from != address {
+        return false;
+    }
+    core.alarms.extend(core.peers.on_claims(id, received));
+    if core.peers.lineage.offer(id).is_some() {
+        // The votes of this step count too.
+        core.end_batches();
+        core.deliver_to_self();
+        upkeep::show_logs(core);
+    }
+    !core.peers.lineage.is_apart(id) && core.peers.hears(id, generation, now, &mut core.io.endpoint)
+}
+
+/// The answer to a request for a group of which this server is no member; none if its replica answers, or the group is unknown.
+fn answer_as_outsider(
+    core: &Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    id: u16,
+    ask: &Ask,
+    from: SocketAddr,
+    now: LocalTime,
+) -> Option<Answer> {
+    if core.groups.serves(id) {
+        return None;
+    }
+    let Some(epoch) = core.groups.directory().epoch(id) else {
+        return core.groups.removed(id).map(Answer::Removed);
+    };
+    let (replica, leader) = (core.groups.get(id), core.survey.leader(id, &core.groups, now));
+    let to = match (ask, replica) {
+        // A client that asks without a replica here may know no member, and needs the redirect.
+        (Ask::Members, _) if replica.is_some() || core.io.endpoint.is_server(from) => {
+            let addresses = core.io.endpoint.addresses();
+            let members =
+                membership::hearsay(core.groups.directory(), id, core.setup.server, leader, addresses);
+            return members.map(|members| Answer::Members(Box::new(members)));
+        }
+        (Ask::Status | Ask::Settings | Ask::Learnt(_), Some(_)) => return None,
+        (Ask::ReadStale(_) | Ask::Since(_), Some(_)) => Some(leader?),
+        (_, Some(_)) => leader,
+        (_, None) => leader.or_else(|| core.survey.in_turn(directory::members(epoch))),
+    };
+    // An arbitrary view: the target knows the real one.
+    let leader = to.and_then(|to| core.io.endpoint.address(to));
+    Some(Answer::Redirect { view: View::new(1, ServerId(0)), leader })
+}
+
+/// Handles a client's request for a membership change.
+fn on_change(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    id: u16,
+    change: Change,
+    reply_to: ReplyTo,
+    now: LocalTime,
+) -> Option<Answer> {
+    if !core.leads(id) {
+        return Some(core.redirect(id));
+    }
+    let request = RequestId::Change { nonce: change.nonce };
+    if let Err(refusal) = change_members(core, id, change) {
+        return Some(Answer::Refused(refusal));
+    }
+    core.groups.get_mut(id)?.host.await_request(request, reply_to, now);
+    None
+}
+
+/// Proposes a membership change for a group that this server leads. Only the leader knows which members are up.
+///
+/// # Errors
+/// The reason for refusing. Nothing was changed.
+pub(crate) fn change_members(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    group: u16,
+    change: Change,
+) -> Result<(), Refusal> {
+    let Some(roster) = core.roster(group).filter(|roster| roster.members().are_leaders()) else {
+        return Ok(());
+    };
+    let change = roster.check(change)?;
+    core.submit(group, Command::Change(Box::new(change)));
+    Ok(())
+}
+
+/// The settings that all servers share, with the first group's current membership.
+fn settings_now(core: &Core<impl Clock, impl Storage, impl Network, impl StateMachine>) -> Option<Settings> {
+    let Membership { voters, phase1_quorum, phase2_quorum, .. } =
+        core.groups.first()?.replica.epoch().membership;
+    Some(Settings { servers: voters.len(), phase1_quorum, phase2_quorum, ..core.peers.settings()? })
+}

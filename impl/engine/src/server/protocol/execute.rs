@@ -1,0 +1,345 @@
+//! Executes the handlers' effects, in order.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+
+use spec::internal::apply::Trust;
+use spec::internal::assertions::{self, Violation};
+use spec::internal::{Batch, Run, SendRun, step_reads, under};
+use spec::{
+    Command, Effect, Effects, Input, LocalTime, Message, ReadId, Record, ServerId, ServerSet, Slot, Span,
+    Timer, When,
+};
+
+use super::journal::Journal;
+use crate::payload::Payload;
+use crate::reason::Reason;
+use crate::rng::Rng;
+use crate::rule_set::RuleSet;
+use crate::server::groups::group::Group;
+use crate::server::peers::answer_budget::AnswerBudget;
+use crate::server::peers::catch_up::CatchUp;
+use crate::server::peers::endpoint::Endpoint;
+use crate::state_machine::StateMachine;
+use crate::storage::trusts::Trusts;
+use crate::storage::{Storage, StorageError};
+use crate::trace::Recorder;
+use leasehold_transport::Network;
+
+/// The resources needed to execute effects.
+#[derive(Debug)]
+pub(crate) struct Io<D, N> {
+    pub(crate) journal: Journal<D>,
+    pub(crate) endpoint: Endpoint<N>,
+    pub(crate) answers: AnswerBudget,
+    pub(crate) rules: RuleSet,
+    pub(crate) trusts: Trusts,
+    /// The first violation, and its group. No effect is executed after it.
+    violation: Option<(u16, Violation)>,
+    /// Messages from this server to itself.
+    to_self: VecDeque<(u16, Run<Payload>)>,
+    /// The effect buffer; empty between calls, and kept to reuse its allocation.
+    effects: Effects<Payload>,
+    /// Likewise, for the votes of a run.
+    votes: Vec<(Slot, Command<Payload>)>,
+    rng: Rng,
+}
+
+impl<D: Storage, N: Network> Io<D, N> {
+    pub(crate) fn new(storage: D, endpoint: Endpoint<N>, rules: RuleSet, rng: Rng) -> Self {
+        let (trusts, journal, effects) = (Trusts::read(&storage), Journal::new(storage), Effects::new());
+        Self {
+            journal,
+            endpoint,
+            answers: AnswerBudget::default(),
+            rules,
+            trusts,
+            violation: None,
+            to_self: VecDeque::new(),
+            effects,
+            votes: Vec::new(),
+            rng,
+        }
+    }
+
+    /// Gives a group's handlers an input at `now`, and executes their effects.
+    pub(crate) fn handle<S: StateMachine>(
+        &mut self,
+        group: &mut Group<S>,
+        input: Input<Payload>,
+        now: LocalTime,
+    ) {
+        let promised = group.replica.durable().promised;
+        if !self.holds(group.id, assertions::before(&group.replica, &input)) {
+            return;
+        }
+        // Keep time monotonic: a batch shares one timestamp, but another input may have been given a later one meanwhile.
+        let now = now.max(group.now);
+        group.now = now;
+        if let Some(recorder) = self.recorder() {
+            recorder.input(group.id, now, &input);
+        }
+        let mut effects = std::mem::take(&mut self.effects);
+        #[cfg(not(feature = "variants"))]
+        let listed = {
+            group.replica.step(input, now, &mut effects);
+            effects.drain()
+        };
+        #[cfg(feature = "variants")]
+        let listed =
+            crate::handlers::step_of_variant(self.rules, &mut group.replica, input, now, &mut effects);
+        if !self.holds(group.id, assertions::after(&group.replica, promised)) {
+            return;
+        }
+        self.execute(listed, group, now);
+        self.effects = effects;
+    }
+
+    /// The same for several inputs at once.
+    pub(crate) fn handle_batch<S: StateMachine>(
+        &mut self,
+        group: &mut Group<S>,
+        batch: Batch<Payload>,
+        now: LocalTime,
+    ) {
+        let now = now.max(group.now);
+        group.now = now;
+        if let Some(recorder) = self.recorder() {
+            recorder.batch(group.id, now, &batch);
+        }
+        let mut effects = std::mem::take(&mut self.effects);
+        let promised = group.replica.durable().promised;
+        let send = crate::handlers::step_batch(
+            self.rules,
+            &mut group.replica,
+            batch,
+            now,
+            &mut effects,
+            &mut self.votes,
+        );
+        if !self.holds(group.id, assertions::after(&group.replica, promised)) {
+            return;
+        }
+        self.execute(effects.drain(), group, now);
+        self.effects = effects;
+        let Some(SendRun { to, run, when }) = send else { return };
+        if let Run::Accept(votes) = run {
+            self.journal.append_votes(group.id, votes.view, &self.votes);
+            self.votes.clear();
+        }
+        if when == When::Durable && self.journal.has_unsynced() {
+            to.iter().for_each(|to| self.journal.hold((group.id, to, run.clone())));
+        } else {
+            self.send_to_all(group, to, run);
+        }
+    }
+
+    /// The same for several reads at once.
+    pub(crate) fn handle_reads<S: StateMachine>(
+        &mut self,
+        group: &mut Group<S>,
+        reads: Range<ReadId>,
+        now: LocalTime,
+    ) {
+        if self.violation.is_some() {
+            return;
+        }
+        let now = now.max(group.now);
+        group.now = now;
+        if let Some(recorder) = self.recorder() {
+            recorder.reads(group.id, now, reads.clone());
+        }
+        let mut effects = std::mem::take(&mut self.effects);
+        under(self.rules, &mut group.replica, |replica| step_reads(replica, reads, now, &mut effects));
+        self.execute(effects.drain(), group, now);
+        self.effects = effects;
+    }
+
+    /// Notes a violation, if there is one. Returns whether there has been none so far.
+    fn holds(&mut self, group: u16, violation: Option<Violation>) -> bool {
+        if let Some(violation) = violation {
+            self.violation.get_or_insert((group, violation));
+        }
+        self.violation.is_none()
+    }
+
+    /// Fails if there has been one.
+    pub(crate) fn check_assertions(&self) -> Result<(), Reason> {
+        let Some((group, violation)) = self.violation else { return Ok(()) };
+        let what = match violation {
+            Violation::Contradiction(peer, slot) => {
+                format!("server {peer} has committed another value for slot {slot} than this server")
+            }
+            Violation::PromiseFell(from, to) => format!("the promised view has fallen from {from} to {to}"),
+            Violation::AppliedPastGap(slot, last) => {
+                format!("slot {slot} was to be applied, but the log has a gap after slot {last}")
+            }
+        };
+        Err(Reason::Invariant(format!("group {group}: {what}")))
+    }
+
+    pub(crate) fn store_trust(&mut self, group: Option<u16>, trust: Trust) -> Result<(), StorageError> {
+        self.trusts.store(group, trust, self.journal.storage())
+    }
+
+    fn send_to_all<S>(&mut self, group: &mut Group<S>, receivers: ServerSet, run: Run<Payload>) {
+        let (me, mut peers) = (self.endpoint.me(), ServerSet::EMPTY);
+        for to in receivers.iter() {
+            if let Some(recorder) = self.recorder() {
+                recorder.sent_run(group.id, to, &run);
+            }
+            match (&run, group.lagging.get_mut(&to).filter(|it| it.skips_proposals)) {
+                _ if to == me => {}
+                (Run::Propose(it), Some(catch_up)) => {
+                    catch_up.want(it.first, Slot(it.first.0 + it.commands.len() as u64 - 1));
+                }
+                _ => peers.insert(to),
+            }
+        }
+        self.endpoint.send_run(peers, group.id, &run);
+        self.to_self.extend(receivers.contains(me).then_some((group.id, run)));
+    }
+
+    /// The trace recorder, if tracing is on.
+    pub(crate) fn recorder(&mut self) -> Option<&mut Recorder> {
+        self.journal.recorder()
+    }
+
+    /// Executes the effects that a group's handlers emitted at `now`.
+    pub(crate) fn execute<S: StateMachine>(
+        &mut self,
+        listed: impl Iterator<Item = Effect<Payload>>,
+        group: &mut Group<S>,
+        now: LocalTime,
+    ) {
+        let id = group.id;
+        for effect in listed {
+            if let Effect::Send { to, message, .. } = &effect
+                && !self.admits(group, *to, message, now)
+            {
+                // To the handlers it is lost.
+                if let Some(recorder) = self.recorder() {
+                    recorder.sent(id, *to, message);
+                }
+                continue;
+            }
+            match effect {
+                // Already logged when the snapshot's file was written.
+                Effect::Persist(Record::Snapshot(snapshot)) if snapshot.slot <= group.snapshots.logged() => {}
+                Effect::Persist(record) => self.journal.append(id, &record),
+                Effect::Send { to, message, when: When::Durable } if self.journal.has_unsynced() => {
+                    self.journal.hold((id, to, Run::One(message)));
+                }
+                Effect::Send { to, message, when: When::Soon } if to != self.endpoint.me() => {
+                    if let Some(recorder) = self.recorder() {
+                        recorder.sent(id, to, &message);
+                    }
+                    self.endpoint.defer(to, id, message, now);
+                }
+                Effect::Send { to, message, .. } => self.send(id, to, Run::One(message)),
+                Effect::Arm { timer, after, spread } => {
+                    group.timers.arm(timer, now, after, spread, &mut self.rng);
+                    if let Some(recorder) = self.recorder() {
+                        recorder.armed(id, timer);
+                    }
+                }
+                Effect::Fetch { from, slot } => {
+                    if let Some(recorder) = self.recorder() {
+                        recorder.wanted(id, from, slot);
+                    }
+                    group.fetching.want(from, slot, now, group.snapshots.may_fetch(now));
+                }
+                Effect::Deliver(delivery) => group.host.queue(delivery),
+            }
+        }
+    }
+
+    /// Notes a message that carries values. Returns false if they reach that server in another way.
+    fn admits<S>(
+        &mut self,
+        group: &mut Group<S>,
+        to: ServerId,
+        message: &Message<Payload>,
+        now: LocalTime,
+    ) -> bool {
+        self.answers.count(to, message);
+        match message {
+            Message::Propose { slot, .. } => {
+                let Some(catch_up) = group.lagging.get_mut(&to).filter(|it| it.skips_proposals) else {
+                    return true;
+                };
+                catch_up.want(*slot, *slot);
+                false
+            }
+            Message::Commit { first, commands } => {
+                let catch_up = group.lagging.entry(to).or_insert_with(|| CatchUp::new(group.id, now));
+                catch_up.note_sent(*first, commands.len(), self.endpoint.holds(to))
+            }
+            Message::Promise { .. } => {
+                group.in_transit.note_promise(group.id, to, message, &self.endpoint);
+                true
+            }
+            _ => true,
+        }
+    }
+
+    /// Lets a timer run on, until that time and a random part of `spread`.
+    pub(crate) fn put_off<S>(&mut self, group: &mut Group<S>, timer: Timer, until: LocalTime, spread: Span) {
+        group.timers.put_off(timer, until + self.rng.up_to(spread));
+        if let Some(recorder) = self.recorder() {
+            recorder.put_off(group.id, timer, until);
+        }
+    }
+
+    /// Like `handle`, for the renewal timer of a leader whose answers are slow.
+    pub(crate) fn renew<S: StateMachine>(&mut self, group: &mut Group<S>, patience: Span, now: LocalTime) {
+        if self.violation.is_some() {
+            return;
+        }
+        let now = now.max(group.now);
+        group.now = now;
+        if let Some(recorder) = self.recorder() {
+            recorder.put_off(group.id, Timer::Renew, now + patience);
+            recorder.input(group.id, now, &Input::Timeout(Timer::Renew));
+        }
+        let listed = crate::handlers::renew(self.rules, &mut group.replica, patience, now);
+        self.execute(listed.into_iter(), group, now);
+    }
+
+    /// Sends protocol messages without waiting for a sync. `to` may be this server.
+    pub(crate) fn send(&mut self, group: u16, to: ServerId, run: Run<Payload>) {
+        if let Some(recorder) = self.recorder() {
+            recorder.sent_run(group, to, &run);
+        }
+        if to == self.endpoint.me() {
+            self.to_self.push_back((group, run));
+        } else {
+            self.endpoint.send_run([to].into_iter().collect(), group, &run);
+        }
+    }
+
+    /// The next message that this server has sent to itself.
+    pub(crate) fn take_own(&mut self) -> Option<(u16, Run<Payload>)> {
+        self.to_self.pop_front()
+    }
+
+    /// Whether there is something to do at once.
+    pub(crate) fn is_due(&self) -> bool {
+        self.journal.is_due() || !self.to_self.is_empty()
+    }
+
+    /// The number of pending messages from this server to itself.
+    pub(crate) fn own_messages(&self) -> usize {
+        self.to_self.len()
+    }
+
+    /// A new generator, seeded from this server's.
+    pub(crate) fn new_rng(&mut self) -> Rng {
+        Rng::seeded(self.rng.next_u64())
+    }
+
+    /// The generator for timers.
+    pub(crate) fn rng(&mut self) -> &mut Rng {
+        &mut self.rng
+    }
+}

@@ -1,0 +1,12 @@
+//! What the command `leasehold` does and says.
+
+mod bench;
+mod data_files;
+mod demo;
+mod doctor;
+mod limits;
+mod members;
+mod options;
+mod plans;
+mod supervisors;
+mod verdict;

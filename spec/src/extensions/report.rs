@@ -1,0 +1,150 @@
+//! `info` of a Promise (Figure 5.2), in parts: an acceptor may hold more votes than a message can carry. The thesis sends all
+//! of them in one, which a network may drop each time it is sent, for its length or for one lost datagram.
+//!
+//! Each part says which slots it is about. The candidate asks again for those that are missing, and for nothing else, and
+//! counts the promise once none is ([`Rules::counts_promise_lacking`]).
+
+use alloc::vec::Vec;
+
+use serde::{Deserialize, Serialize};
+
+use crate::replica::Replica;
+use crate::rules::{Promised, Rules};
+use crate::types::command::Value;
+use crate::types::effect::Effects;
+use crate::types::history::{Entry, Slot};
+use crate::types::message::{Message, Report};
+use crate::types::slots::Slots;
+use crate::types::view::View;
+
+/// What an acceptor has reported so far that promised a view.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub struct Reported<V> {
+    /// What it said.
+    pub said: Promised<V>,
+    /// The slots that it has not reported about, in order.
+    pub missing: Vec<Slots>,
+}
+
+impl<V> Default for Reported<V> {
+    fn default() -> Self {
+        let said = Promised { committed: Slot::NONE, reports: Vec::new() };
+        Self { said, missing: Vec::from([Slots::ALL]) }
+    }
+}
+
+impl<V> Reported<V> {
+    /// Adds a part. Of slots that are committed, here or there, nothing more need be said.
+    pub(crate) fn add(&mut self, part: Promised<V>, about: Slots, committed: Slot) {
+        let is_missing = |slot| self.missing.iter().any(|missing| missing.contain(slot));
+        self.said.reports.extend(part.reports.into_iter().filter(|report| is_missing(report.slot)));
+        self.said.committed = self.said.committed.max(part.committed);
+        let known = Slots { above: Slot::NONE, up_to: committed.max(self.said.committed) };
+        for done in [about, known] {
+            self.missing = self.missing.iter().flat_map(|missing| missing.without(done)).collect();
+        }
+    }
+}
+
+impl<V: Value, R: Rules> Replica<V, R> {
+    /// Promises `view` again and reports about these slots: chosen values as far as they fit into the first part, then each
+    /// vote, in as many parts as it takes. What is more than a window's worth is asked for again.
+    pub(crate) fn report(&self, view: View, asked: Slots, effects: &mut Effects<V>) {
+        let history = &self.durable.history;
+        let committed = history.committed();
+        let asked_for = |&(slot, _): &(Slot, _)| slot <= asked.up_to;
+        let mut part = Part::above(asked.above);
+        for (slot, entry) in history.above(asked.above).take_while(asked_for).take(self.config.catch_up_max) {
+            if slot > committed || part.bytes + entry.command.size_bytes() > self.config.part_bytes {
+                break;
+            }
+            part.add(slot, entry);
+        }
+        let mut sent_bytes = 0;
+        for (slot, entry) in history.above(committed.max(asked.above)).take_while(asked_for) {
+            let fits = part.bytes + entry.command.size_bytes() <= self.config.part_bytes;
+            if !fits && !part.reports.is_empty() {
+                let before = Slot(slot.0 - 1);
+                sent_bytes += part.bytes;
+                let more = sent_bytes >= self.config.window_bytes;
+                part.send(view, before, (committed, more), effects);
+                if more {
+                    return;
+                }
+                part = Part::above(before);
+            }
+            part.add(slot, entry);
+        }
+        part.send(view, asked.up_to, (committed, false), effects);
+    }
+}
+
+/// A part of a Promise that is being filled.
+struct Part<V> {
+    above: Slot,
+    reports: Vec<Report<V>>,
+    bytes: usize,
+}
+
+impl<V: Value> Part<V> {
+    fn above(above: Slot) -> Self {
+        Self { above, reports: Vec::new(), bytes: 0 }
+    }
+
+    fn add(&mut self, slot: Slot, entry: &Entry<V>) {
+        self.bytes += entry.command.size_bytes();
+        self.reports.push(Report::of(slot, entry));
+    }
+
+    fn send(self, view: View, up_to: Slot, (committed, more): (Slot, bool), effects: &mut Effects<V>) {
+        let Self { above, reports, .. } = self;
+        effects.send_when_durable(
+            view.leader,
+            Message::Promise { view, committed, reports, above, up_to, more },
+        );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{OTHER, give, open, prepare, propose, sent, start, three};
+    use crate::types::config::Config;
+
+    const VIEW: View = View::new(1, OTHER);
+
+    /// The parts in which an acceptor reports five votes of 24 bytes: how many each has, and whether it says that there are more.
+    fn parts(part_bytes: usize, window_bytes: usize) -> Vec<(usize, bool)> {
+        let mut replica = start(Config { part_bytes, window_bytes, ..three() });
+        (1..=5).for_each(|slot| _ = give(&mut replica, OTHER, propose(VIEW, slot, open(slot))));
+        let answers = sent(&give(&mut replica, OTHER, prepare(View::new(2, OTHER), 0)));
+        let parts = answers.into_iter().map(|(_, message)| match message {
+            Message::Promise { reports, more, .. } => (reports.len(), more),
+            other => panic!("no promise: {other:?}"),
+        });
+        parts.collect()
+    }
+
+    #[test]
+    fn a_part_has_as_many_votes_as_fit_and_at_least_one() {
+        assert_eq!(parts(72, 1_000), [(3, false), (2, false)]);
+        assert_eq!(parts(1, 1_000), [(1, false); 5]);
+    }
+
+    #[test]
+    fn an_acceptor_reports_one_window_and_then_waits_to_be_asked() {
+        assert_eq!(parts(48, 96), [(2, false), (2, true)]);
+    }
+
+    #[test]
+    fn parts_that_overlap_report_each_slot_once() {
+        let vote = |slot| Report { slot: Slot(slot), view: VIEW, command: open(slot), committed: false };
+        let mut reported = Reported::default();
+        for (first, last) in [(2, 3), (1, 4)] {
+            let part = Promised { committed: Slot::NONE, reports: (first..=last).map(vote).collect() };
+            reported.add(part, Slots { above: Slot(first - 1), up_to: Slot(last) }, Slot::NONE);
+        }
+        assert_eq!(reported.said.reports, [2, 3, 1, 4].map(vote));
+        assert_eq!(reported.missing, [Slots { above: Slot(4), up_to: Slot::LAST }]);
+    }
+}

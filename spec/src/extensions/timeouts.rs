@@ -1,0 +1,331 @@
+//! How long a server waits for an answer that is known to be slow.
+//!
+//! The configured timeouts suit fast disks and short messages. With each timeout the server reports [`Facts`], and [`decide`] says
+//! whether it has waited long enough. Safety does not rest on this: it only puts off standing for election, leaving a view, or
+//! repeating proposals and requests.
+
+use alloc::vec::Vec;
+
+use crate::replica::{Replica, Role};
+use crate::rules::{Phase, Rules};
+use crate::types::command::{RequestId, Value};
+use crate::types::effect::{Effects, Timer};
+use crate::types::history::Slot;
+use crate::types::time::{LocalTime, Span};
+use crate::types::view::{ServerId, ServerSet, View};
+
+/// An answer may wait for the sync that is running, and then for its own. A server allows twice that.
+const DELAYS: i64 = 4;
+/// Under heavy loss, a long promise gets no acknowledgement for a while. A deaf candidate costs so many election timeouts.
+const SILENT_TIMEOUTS: i64 = 3;
+/// The most unanswered lease requests that a leader remembers. Each grant costs a look at all of them.
+const ROUNDS_MAX: u64 = 1024;
+/// The wait before a forwarded request is repeated doubles so often. More would delay clients after a partition has healed.
+const FORWARD_DOUBLINGS_MAX: u8 = 2;
+/// The wait of a server that is catching up, in intervals. Its requests are probably chosen, in slots that it has yet to learn.
+const FORWARD_INTERVALS_BEHIND: i64 = 32;
+
+/// The last repetition of a server's forwarded requests.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct Forwarded {
+    view: View,
+    /// One of the requests. The wait grows until this one is answered.
+    request: RequestId,
+    doublings: u8,
+}
+
+/// A member that is up and in touch, which may be this server.
+#[derive(Clone, Copy, Debug)]
+pub struct Reachable {
+    /// Which one.
+    pub server: ServerId,
+    /// The way there and back.
+    pub round_trip: Span,
+    /// How long its last sync took, or its pending one has taken so far if that is longer.
+    pub sync: Span,
+    /// For how long it has had no sync pending.
+    pub disk_idle_for: Span,
+}
+
+/// What a server knows when a timer runs out.
+#[derive(Clone, Debug, Default)]
+pub struct Facts {
+    /// The time since the deadline that the handlers set.
+    pub overdue: Span,
+    /// Who can answer.
+    pub reachable: Vec<Reachable>,
+    /// The members that a leader has [`skipped`], and so cannot expect votes from.
+    pub skipped: ServerSet,
+    /// See [`forwarded`].
+    pub forwarded: Option<Forwarded>,
+    /// Whether this server is catching up.
+    pub is_behind: bool,
+    /// How old a member's last report about its disk can be.
+    pub report_age_max: Span,
+    /// Where the first copy of a leader's oldest proposal is still arriving.
+    pub proposal_arrives_at: ServerSet,
+    /// A leader's first free slot when its retry timer last ran out.
+    pub next_at_retry: Option<Slot>,
+    /// If this server's promise is still being sent: for how long none of it has arrived.
+    pub promise_silent_for: Option<Span>,
+    /// How long calls wait for its state machine.
+    pub backlog: Span,
+    /// If it has ever ignored all messages, as with a full disk: for how long it has listened again.
+    pub listens_for: Option<Span>,
+}
+
+/// What becomes of a timeout.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Verdict {
+    /// Give it to [`Replica::step`].
+    Expire,
+    /// Let the timer run on, for the first time and a random part of the second. It stays overdue.
+    PutOff(Span, Span),
+    /// Call [`renew`] with this patience.
+    Renew(Span),
+}
+
+/// Decides on a timeout.
+pub fn decide(replica: &Replica<impl Value, impl Rules>, timer: Timer, facts: &Facts) -> Verdict {
+    let config = replica.config();
+    match (timer, replica.role()) {
+        (Timer::Renew, Role::Leading(leading)) => {
+            let Some(patience) = for_quorum(replica, Phase::Two, facts, |_| true) else {
+                return Verdict::Expire;
+            };
+            let is_arriving = leading.idle_renewals > 0 && !facts.proposal_arrives_at.is_empty();
+            let patience =
+                if is_arriving { config.renew_interval.times(ROUNDS_MAX.cast_signed()) } else { patience };
+            if terms(replica, patience) > 1 { Verdict::Renew(patience) } else { Verdict::Expire }
+        }
+        (Timer::Election, Role::Follower) if !replica.misses_leader() && awaits_leader(replica, facts) => {
+            Verdict::PutOff(config.election_timeout, config.election_spread)
+        }
+        // Under load some proposals are always open. They are repeated only once the oldest has waited a whole interval.
+        (Timer::Retry, Role::Leading(leading)) => {
+            match leading.proposals.keys().next().zip(facts.next_at_retry) {
+                Some((&oldest, next)) if oldest >= next => Verdict::PutOff(config.retry_interval, Span::ZERO),
+                _ => Verdict::Expire,
+            }
+        }
+        // The timer keeps its interval, so that a new leader gets the requests as soon as ever.
+        (Timer::Forward, _) if awaits_answer(replica, facts) => {
+            Verdict::PutOff(config.forward_interval, Span::ZERO)
+        }
+        _ => Verdict::Expire,
+    }
+}
+
+/// What to report as [`Facts::forwarded`] from this timeout on.
+pub fn forwarded(
+    replica: &Replica<impl Value, impl Rules>,
+    timer: Timer,
+    facts: &Facts,
+) -> Option<Forwarded> {
+    if timer != Timer::Forward || awaits_answer(replica, facts) {
+        return facts.forwarded;
+    }
+    Some(match unanswered(replica, facts) {
+        Some(last) => Forwarded { doublings: FORWARD_DOUBLINGS_MAX.min(last.doublings + 1), ..last },
+        None => {
+            Forwarded { view: replica.durable().promised, request: replica.waiting().next()?, doublings: 1 }
+        }
+    })
+}
+
+fn unanswered(replica: &Replica<impl Value, impl Rules>, facts: &Facts) -> Option<Forwarded> {
+    facts
+        .forwarded
+        .filter(|it| it.view == replica.durable().promised && replica.waiting.contains(&it.request))
+}
+
+fn awaits_answer(replica: &Replica<impl Value, impl Rules>, facts: &Facts) -> bool {
+    unanswered(replica, facts).is_some_and(|last| {
+        let intervals = if facts.is_behind { FORWARD_INTERVALS_BEHIND } else { 1 << last.doublings };
+        facts.overdue < replica.config().forward_interval.times(intervals - 1)
+    })
+}
+
+/// What to report as [`Facts::next_at_retry`] from this timeout on.
+pub fn next_at_retry(replica: &Replica<impl Value, impl Rules>, timer: Timer, facts: &Facts) -> Option<Slot> {
+    match (timer, replica.role()) {
+        (Timer::Retry, Role::Leading(leading)) => Some(leading.next),
+        _ => facts.next_at_retry,
+    }
+}
+
+/// The timeout of [`Timer::Renew`] for a leader that allows answers so much time, in place of one term.
+pub fn renew<V: Value>(
+    replica: &mut Replica<V, impl Rules>,
+    patience: Span,
+    now: LocalTime,
+    effects: &mut Effects<V>,
+) {
+    replica.on_renew_timeout(terms(replica, patience), now, effects);
+}
+
+/// Which of the members that are `catching_up` get no proposals, and their values later. None, unless the others that are `up` make a
+/// quorum with this leader.
+pub fn skipped(
+    replica: &Replica<impl Value, impl Rules>,
+    catching_up: ServerSet,
+    mut up: ServerSet,
+) -> ServerSet {
+    up.insert(replica.config().me);
+    let is_quorum =
+        replica.rules().is_quorum(&replica.epoch().membership, Phase::Two, up.without(catching_up));
+    if is_quorum { catching_up } else { ServerSet::EMPTY }
+}
+
+/// Whether a leader is to resign, given the peers by whose clocks its own has stopped. Its timers would then repeat nothing and notice
+/// no stall, while the rounds of its reads keep the others from electing. Fewer than a quorum may have wrong clocks themselves.
+pub fn resigns_for_clock(replica: &Replica<impl Value, impl Rules>, outrun_by: ServerSet) -> bool {
+    matches!(replica.role(), Role::Leading(_))
+        && replica.rules().is_quorum(&replica.epoch().membership, Phase::One, outrun_by)
+}
+
+fn awaits_leader(replica: &Replica<impl Value, impl Rules>, facts: &Facts) -> bool {
+    let (timeout, promised) = (replica.config().election_timeout, replica.durable().promised);
+    let waited = Span(timeout.0.saturating_add(facts.overdue.0));
+    // An election waits for disks. A leader's renewals do not, so a dead one is missed as soon as ever.
+    let is_electing = replica.grant().map_or(View::NONE, |grant| grant.view) < promised
+        && facts.reachable.iter().any(|it| it.server == promised.leader);
+    // An idle disk holds nothing up, however long its last sync took. The candidate has given up, or cannot win.
+    let holds_up = |it: &Reachable| {
+        is_electing
+            && it.disk_idle_for.min(waited).0 <= facts.report_age_max.0.saturating_add(it.round_trip.0)
+    };
+    for_quorum(replica, Phase::One, facts, holds_up).is_some_and(|patience| waited < patience)
+        || facts.promise_silent_for.is_some_and(|silence| silence.min(waited) < timeout.times(SILENT_TIMEOUTS))
+        || facts.listens_for.is_some_and(|listened| listened < timeout)
+        // Clients would wait for its backlog. All servers may have one, so it lets the others go first only once.
+        || (facts.backlog > timeout && facts.overdue < timeout)
+}
+
+/// The patience that the fastest quorum needs, so that a slow minority adds nothing. None if no quorum is reachable.
+fn for_quorum(
+    replica: &Replica<impl Value, impl Rules>,
+    phase: Phase,
+    facts: &Facts,
+    counts_sync: impl Fn(&Reachable) -> bool,
+) -> Option<Span> {
+    let delay =
+        |it: &Reachable| Span(it.round_trip.0.saturating_add(if counts_sync(it) { it.sync.0 } else { 0 }));
+    let asked = facts.reachable.iter().filter(|it| phase == Phase::One || !facts.skipped.contains(it.server));
+    let mut delays: Vec<_> = asked.map(|it| (delay(it), it.server)).collect();
+    delays.sort_unstable();
+    let mut fastest = ServerSet::EMPTY;
+    delays.into_iter().find_map(|(delay, server)| {
+        fastest.insert(server);
+        replica.rules().is_quorum(&replica.epoch().membership, phase, fastest).then(|| delay.times(DELAYS))
+    })
+}
+
+/// A patience in whole terms, at least one.
+fn terms(replica: &Replica<impl Value, impl Rules>, patience: Span) -> u64 {
+    let renewals = (patience.0.max(0) / replica.config().renew_interval.0.max(1)).unsigned_abs();
+    renewals.clamp(1, ROUNDS_MAX).div_ceil(replica.rules().renewals_per_term(replica.config()).max(1))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{ME, OTHER, THIRD, give, leader, open, prepare, renew, start, with_leases};
+
+    fn with_syncs(syncs: &[i64]) -> Facts {
+        let of = |(server, &sync)| Reachable {
+            server,
+            round_trip: Span::ZERO,
+            sync: Span(sync),
+            disk_idle_for: Span::ZERO,
+        };
+        Facts { reachable: [ME, OTHER, THIRD].into_iter().zip(syncs).map(of).collect(), ..Facts::default() }
+    }
+
+    #[test]
+    fn the_retry_timer_is_put_off_only_while_no_proposal_has_waited_an_interval() {
+        let mut replica = leader(with_leases());
+        replica.submit(open(1), &mut Effects::new());
+        let repeats = |next_at_retry| {
+            decide(&replica, Timer::Retry, &Facts { next_at_retry, ..Facts::default() }) == Verdict::Expire
+        };
+        assert_eq!([None, Some(Slot(1)), Some(Slot(2))].map(repeats), [true, false, true]);
+    }
+
+    #[test]
+    fn a_leader_resigns_if_a_quorum_says_that_its_clock_has_stopped() {
+        let resigns =
+            |peers: &[ServerId]| resigns_for_clock(&leader(with_leases()), peers.iter().copied().collect());
+        assert!(resigns(&[OTHER, THIRD]) && !resigns(&[OTHER]));
+    }
+
+    #[test]
+    fn a_leader_has_patience_only_with_a_disk_that_its_quorum_needs() {
+        let verdict = |syncs| decide(&leader(with_leases()), Timer::Renew, &with_syncs(syncs));
+        assert_eq!(verdict(&[0, 9_000, 0]), Verdict::Expire);
+        assert_eq!(verdict(&[0, 9_000, 5_000]), Verdict::Renew(Span(20_000)));
+        assert_eq!(verdict(&[9_000]), Verdict::Expire, "it may be deaf");
+        let facts = Facts { skipped: [THIRD].into_iter().collect(), ..with_syncs(&[0, 9_000, 0]) };
+        assert_eq!(decide(&leader(with_leases()), Timer::Renew, &facts), Verdict::Renew(Span(36_000)));
+    }
+
+    #[test]
+    fn slow_disks_put_off_the_election_timeout_for_a_candidate_and_not_for_a_leader() {
+        let (mut replica, view, slow) = (start(with_leases()), View::new(1, OTHER), with_syncs(&[9_000; 3]));
+        give(&mut replica, OTHER, prepare(view, 0));
+        assert_ne!(decide(&replica, Timer::Election, &slow), Verdict::Expire);
+        assert_eq!(
+            decide(&replica, Timer::Election, &Facts { overdue: Span(36_000), ..slow.clone() }),
+            Verdict::Expire
+        );
+        give(&mut replica, OTHER, renew(view, 1));
+        assert_eq!(decide(&replica, Timer::Election, &slow), Verdict::Expire);
+    }
+
+    #[test]
+    fn an_idle_disk_puts_off_an_election_only_while_its_report_may_be_out_of_date() {
+        let mut replica = start(with_leases());
+        give(&mut replica, OTHER, prepare(View::new(1, OTHER), 0));
+        let expires = |(idle, overdue)| {
+            let mut facts =
+                Facts { overdue: Span(overdue), report_age_max: Span(5_000), ..with_syncs(&[9_000; 3]) };
+            facts.reachable.iter_mut().for_each(|it| it.disk_idle_for = Span(idle));
+            decide(&replica, Timer::Election, &facts) == Verdict::Expire
+        };
+        assert_eq!([(6_000, 0), (4_000, 6_000), (6_000, 6_000)].map(expires), [false, false, true]);
+    }
+
+    #[test]
+    fn a_backlog_or_a_full_disk_puts_off_an_election_once_and_a_silent_promise_twice() {
+        let (replica, timeout, long) = (start(with_leases()), with_leases().election_timeout, Span(i64::MAX));
+        let times = |facts: &dyn Fn(Span) -> Facts| {
+            let after = |overdue| decide(&replica, Timer::Election, &Facts { overdue, ..facts(overdue) });
+            (0..9).position(|times| after(timeout.times(times)) == Verdict::Expire)
+        };
+        assert_eq!(times(&|_| Facts { backlog: long, ..Facts::default() }), Some(1));
+        assert_eq!(times(&|since| Facts { listens_for: Some(since), ..Facts::default() }), Some(1));
+        assert_eq!(times(&|_| Facts { promise_silent_for: Some(long), ..Facts::default() }), Some(2));
+    }
+
+    #[test]
+    fn a_forwarded_request_backs_off_until_the_view_changes() {
+        let repeated_at = |is_behind| {
+            let (mut replica, mut facts) = (start(with_leases()), Facts { is_behind, ..Facts::default() });
+            give(&mut replica, OTHER, prepare(View::new(1, OTHER), 0));
+            replica.submit(open(1), &mut Effects::new());
+            let repeats = |&interval: &u8| {
+                if interval == 13 {
+                    give(&mut replica, THIRD, prepare(View::new(2, THIRD), 0));
+                }
+                let expires = decide(&replica, Timer::Forward, &facts) == Verdict::Expire;
+                facts.forwarded = forwarded(&replica, Timer::Forward, &facts);
+                facts.overdue.0 =
+                    if expires { 0 } else { facts.overdue.0 + replica.config().forward_interval.0 };
+                expires
+            };
+            (1..=15).filter(repeats).collect::<Vec<_>>()
+        };
+        assert_eq!(repeated_at(false), [1, 3, 7, 11, 13, 15]);
+        assert_eq!(repeated_at(true), [1, 13]);
+    }
+}

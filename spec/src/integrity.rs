@@ -1,0 +1,13 @@
+//! The state machine's integrity: small handlers beside [`Replica`](crate::Replica) that decide whether a server's data is right, and
+//! whether the data may answer. Other crates reach them through `internal`.
+
+pub mod apply;
+pub mod assertions;
+pub mod checkpoint;
+pub mod copies;
+pub mod fencing;
+pub mod handover;
+pub mod lineage;
+pub mod read_index;
+pub mod salvage;
+pub mod slow_reads;

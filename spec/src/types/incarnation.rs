@@ -1,0 +1,17 @@
+//! Which of its disks a server has, and the name of that disk's recovery.
+
+use crate::types::history::Slot;
+
+/// Counts the disks that a server has had: 0 for the first, and higher each time that it recovers. Not its restarts.
+pub type Incarnation = u64;
+
+/// Names the recovery of a disk in one epoch. [`DiskLoss::Tell`] and [`DiskLoss::Told`] are released and have no field for the
+/// epoch, so it shares the incarnation's, from the highest bit down. In the founders' epoch the name is the incarnation.
+pub fn recovery_id(incarnation: Incarnation, epoch: Slot) -> u64 {
+    incarnation ^ epoch.0.reverse_bits()
+}
+
+/// The epoch in a [`recovery_id`] of this incarnation.
+pub fn recovery_epoch(id: u64, incarnation: Incarnation) -> Slot {
+    Slot((id ^ incarnation).reverse_bits())
+}
