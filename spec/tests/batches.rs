@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use spec::internal::{Batch, Proposals, Run, Votes, equals_its_inputs, step_batch};
+use spec::internal::{Batch, MessageBatch, Proposals, Votes, equals_its_inputs, step_batch};
 use spec::{
     Command, Config, Durable, Effect, Effects, Input, LocalTime, Message, Paxos, Replica, Role, SERVERS_MAX,
     ServerId, Slot, Span, View,
@@ -39,8 +39,8 @@ fn inputs_form_a_batch_only_if_they_are_commands_or_one_senders_run() {
 
 #[test]
 fn a_batch_may_wait_for_more_votes_but_not_hold_up_a_commit() {
-    assert!(Run::<u8>::One(Message::Accept { view: VIEW, slot: Slot(1) }).can_grow());
-    assert!(!Run::One(Message::Commit { first: Slot(1), commands: commands(1) }).can_grow());
+    assert!(MessageBatch::<u8>::One(Message::Accept { view: VIEW, slot: Slot(1) }).can_grow());
+    assert!(!MessageBatch::One(Message::Commit { first: Slot(1), commands: commands(1) }).can_grow());
 }
 
 #[test]
@@ -52,7 +52,7 @@ fn a_batch_longer_than_a_run_of_votes_is_voted_for_whole() {
     });
     let proposals =
         Proposals { view: VIEW, first: Slot(1), committed: Slot::NONE, commands: commands(66_000) };
-    let batch = Batch::Receive((VIEW.leader, 0), Run::Propose(proposals));
+    let batch = Batch::Receive((VIEW.leader, 0), MessageBatch::Propose(proposals));
     let mut effects = Effects::new();
     step_batch(&mut follower, batch, NOW, &mut effects).into_iter().for_each(|sent| sent.list(&mut effects));
     let (mut written, mut accepted) = (Vec::new(), Vec::new());
@@ -70,7 +70,7 @@ fn leader_with(inherited: u64) -> Replica<u8> {
     let config = |id| Config { window_bytes: 72, ..Config::new(ServerId(id), 3, Span::ZERO) };
     let (mut servers, effects) = ([0, 1].map(|id| start(config(id))), &mut Effects::new());
     let (view, commands) = (View::new(1, ServerId(2)), commands(inherited));
-    let left = Run::Propose(Proposals { view, first: Slot(1), committed: Slot::NONE, commands });
+    let left = MessageBatch::Propose(Proposals { view, first: Slot(1), committed: Slot::NONE, commands });
     _ = step_batch(&mut servers[0], Batch::Receive((view.leader, 0), left), NOW, &mut Effects::new());
     let mut inputs = VecDeque::from([(ServerId(0), Input::Campaign)]);
     while !matches!(servers[0].role(), Role::Leading(_)) {
@@ -89,9 +89,10 @@ fn leader_with(inherited: u64) -> Replica<u8> {
 /// Tries every sequence of so many batches: new commands, votes, and slots that are learnt ahead of a gap.
 fn try_all(leader: &Replica<u8>, length: u64) {
     let (view, next) = (leader.durable().promised, leader.history().committed().next());
-    let votes = [0, 1, SERVERS_MAX].map(|from| (from, Run::Accept(Votes { view, first: next, count: 2 })));
+    let votes =
+        [0, 1, SERVERS_MAX].map(|from| (from, MessageBatch::Accept(Votes { view, first: next, count: 2 })));
     let learnt = [1, 2, 3].map(|ahead| {
-        (2, Run::One(Message::Commit { first: Slot(next.0 + ahead), commands: vec![Command::NoOp] }))
+        (2, MessageBatch::One(Message::Commit { first: Slot(next.0 + ahead), commands: vec![Command::NoOp] }))
     });
     let received =
         votes.into_iter().chain(learnt).map(|(from, run)| Batch::Receive((ServerId(from), 0), run));

@@ -6,7 +6,7 @@
 use proptest::prelude::Rng;
 use proptest::test_runner::{Config as Cases, RngAlgorithm, TestCaseError, TestRng, TestRunner};
 use spec::internal::{
-    Batch, Proposals, Run, SendRun, Votes, equals_its_inputs, equals_its_reads, step_batch,
+    Batch, MessageBatch, Proposals, SendBatch, Votes, equals_its_inputs, equals_its_reads, step_batch,
 };
 use spec::{
     Change, Command, Durable, Effects, LocalTime, Membership, Paxos, Replica, ServerId, SessionId, Slot,
@@ -99,11 +99,11 @@ fn any_batch(replica: &Replica<u8>, rng: &mut TestRng) -> Batch<u8> {
         0 => Batch::Submit(commands),
         1 if view.leader != replica.config().me => Batch::Receive(
             (view.leader, incarnation),
-            Run::Propose(Proposals { view, first: high, committed: low, commands }),
+            MessageBatch::Propose(Proposals { view, first: high, committed: low, commands }),
         ),
         _ => Batch::Receive(
             (from, incarnation),
-            Run::Accept(Votes { view, first: low, count: count.try_into().unwrap() }),
+            MessageBatch::Accept(Votes { view, first: low, count: count.try_into().unwrap() }),
         ),
     }
 }
@@ -126,12 +126,12 @@ fn a_batch_equals_its_single_inputs() {
                     "{batch:?} at {replica:?}"
                 );
                 let (before, is_votes) =
-                    (replica.applied(), matches!(batch, Batch::Receive(_, Run::Accept(_))));
-                if let Some(SendRun { to, run, .. }) =
+                    (replica.applied(), matches!(batch, Batch::Receive(_, MessageBatch::Accept(_))));
+                if let Some(SendBatch { to, run, .. }) =
                     step_batch(&mut replica, batch, now, &mut Effects::new())
                 {
                     proptest::prop_assert!(!run.clone().into_messages().is_empty());
-                    seen.borrow_mut()[usize::from(matches!(run, Run::Accept(_)))] += 1;
+                    seen.borrow_mut()[usize::from(matches!(run, MessageBatch::Accept(_)))] += 1;
                     own = (to.contains(id) && !rng.next_u64().is_multiple_of(4))
                         .then_some(Batch::Receive((id, 0), run));
                 }

@@ -1,6 +1,6 @@
 //! The cases of the small handlers that the default check does not reach. `ci/model/coverage.toml` lists them.
 
-use spec::internal::apply::{Applier, Directory, Opened, Refusal, Step, Trust};
+use spec::internal::apply::{Applier, MachineInfo, Step, StopReason, StoredTrust, Trust};
 use spec::internal::checkpoint::replay;
 use spec::internal::copies::{Claim, Copies, Halt, Range};
 use spec::internal::lineage::{Lineage, are_apart};
@@ -23,21 +23,21 @@ fn vote(slot: u64, command: Command<u8>) -> Record<u8> {
 fn a_lost_file_trust_vouches_for_neither_a_snapshot_nor_a_database() {
     assert!(!Trust::lost().vouches_for(Slot(1)));
     let lacks_state = |trust| {
-        let opened = Opened { applied: Some(Slot(5)), ..Opened::default() };
-        Applier::start(Directory { trust, ..Directory::default() }, opened, || true).lacks_state()
+        let opened = MachineInfo { applied: Some(Slot(5)), ..MachineInfo::default() };
+        Applier::start(StoredTrust { trust, ..StoredTrust::default() }, opened, || true).lacks_state()
     };
     assert_eq!([Trust::default(), Trust::lost()].map(lacks_state), [false, true]);
 }
 
 #[test]
 fn an_applier_ignores_an_older_snapshot_and_refuses_an_older_update() {
-    let mut applier = Applier::start(Directory::default(), Opened::default(), || true);
+    let mut applier = Applier::start(StoredTrust::default(), MachineInfo::default(), || true);
     assert!(!applier.has_position());
     assert_eq!(applier.on_update(Slot(5)), Step::Apply);
     applier.on_snapshot(Slot(3), Slot(3));
     assert_eq!((applier.has_position(), applier.position()), (true, Slot(5)));
     assert_eq!(applier.on_update(Slot(4)), Step::Skip);
-    assert_eq!(applier.refusal(), Some(Refusal::OutOfOrder(Slot(4), Slot(5))));
+    assert_eq!(applier.refusal(), Some(StopReason::OutOfOrder(Slot(4), Slot(5))));
 }
 
 #[test]

@@ -4,7 +4,7 @@
 //! that variant's faults at the handler boundary, to show which variants can be detected from outside (the example `detection`). The
 //! variant is chosen when a server starts.
 
-use spec::internal::{Batch, SendRun, timeouts};
+use spec::internal::{Batch, SendBatch, timeouts};
 use spec::{Command, Config, ConfigError, Durable, Effect, Effects, LocalTime, Slot, Span};
 
 use crate::payload::Payload;
@@ -101,7 +101,7 @@ pub(crate) fn step_batch(
     now: LocalTime,
     effects: &mut Effects<Payload>,
     voted: &mut Vec<(Slot, Command<Payload>)>,
-) -> Option<SendRun<Payload>> {
+) -> Option<SendBatch<Payload>> {
     #[cfg(feature = "variants")]
     return spec::internal::under(rules, replica, |replica| {
         spec::internal::step_batch_with_votes(replica, batch, now, effects, voted)

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use leasehold_transport::Network;
 use leasehold_transport::internal::{Key, PacedSocket};
-use spec::internal::apply::{Directory, Trust};
+use spec::internal::apply::{StoredTrust, Trust};
 use spec::internal::handover::Doubt;
 use spec::internal::slow_reads::SlowReads;
 use spec::{LocalTime, ServerId, Span};
@@ -181,7 +181,7 @@ pub fn freeze(
 /// What the data directory says of the state machine behind merged groups.
 pub fn merged_directory(
     server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
-) -> Directory {
+) -> StoredTrust {
     server.merged_directory()
 }
 

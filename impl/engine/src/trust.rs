@@ -1,6 +1,6 @@
 //! Connects the [handler that decides on a state machine](spec::internal::apply) with that machine and with the operator.
 
-use spec::internal::apply::{Applier, Directory, Opened, Refusal};
+use spec::internal::apply::{Applier, MachineInfo, StopReason, StoredTrust};
 use spec::{ServerId, ServerSet};
 
 use crate::members::name;
@@ -8,12 +8,13 @@ use crate::reason::Reason;
 use crate::state_machine::StateMachine;
 
 /// Starts the handler of a state machine that has just been opened.
-pub fn start_applier(directory: Directory, machine: &impl StateMachine) -> Applier {
-    let opened = Opened { applied: machine.applied(), origin: machine.origin(), version: machine.version() };
+pub fn start_applier(directory: StoredTrust, machine: &impl StateMachine) -> Applier {
+    let opened =
+        MachineInfo { applied: machine.applied(), origin: machine.origin(), version: machine.version() };
     Applier::start(directory, opened, || machine.freeze().is_some() || machine.snapshot().is_some())
 }
 
-/// See [`Directory::owner`]. Databases store it, so it must not change.
+/// See [`StoredTrust::owner`]. Databases store it, so it must not change.
 pub(crate) fn owner(cluster: u64, server: ServerId, group: Option<u16>) -> u32 {
     let group = group.map_or(u32::MAX, u32::from);
     crc32c::crc32c(&[&cluster.to_le_bytes()[..], &[server.0], &group.to_le_bytes()].concat())
@@ -23,10 +24,10 @@ pub(crate) fn owner(cluster: u64, server: ServerId, group: Option<u16>) -> u32 {
 pub fn check_applier(applier: &Applier) -> Result<(), Reason> {
     Err(match applier.refusal() {
         None => return Ok(()),
-        Some(Refusal::Ahead(slot)) => Reason::MachineAhead(slot),
-        Some(Refusal::OtherOrigin) => Reason::OtherOrigin,
-        Some(Refusal::NoOrigin) => Reason::NoOrigin,
-        Some(Refusal::OutOfOrder(slot, after)) => {
+        Some(StopReason::Ahead(slot)) => Reason::MachineAhead(slot),
+        Some(StopReason::OtherOrigin) => Reason::OtherOrigin,
+        Some(StopReason::NoOrigin) => Reason::NoOrigin,
+        Some(StopReason::OutOfOrder(slot, after)) => {
             Reason::Invariant(format!("slot {slot} was to be applied after slot {after}"))
         }
     })

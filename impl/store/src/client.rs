@@ -40,7 +40,7 @@ use crate::kv::router::{Groups, Router};
 pub use link::Link;
 #[doc(hidden)]
 pub use multiplexer::Multiplexer;
-use multiplexer::{Measured, Order, Ordered, Whom};
+use multiplexer::{Measured, Order, Ordered, Target};
 pub use poll::{groups, poll_group, poll_status, settings, successor};
 pub use store::StoreClient;
 pub use watch::Watch;
@@ -232,26 +232,26 @@ pub struct Client {
     is_routed: bool,
 }
 
-/// A handle to the client's thread. `bell` is dropped after `orders`, so the thread wakes to find the channel closed.
+/// A handle to the client's thread. `notifier` is dropped after `orders`, so the thread wakes to find the channel closed.
 #[derive(Debug)]
 struct Thread {
     orders: Sender<Ordered>,
-    bell: Bell,
+    notifier: Notifier,
     /// Counts up from a random number.
     nonces: AtomicU64,
     measured: Arc<Mutex<Measured>>,
 }
 
 #[derive(Debug)]
-struct Bell(Option<Waker>);
+struct Notifier(Option<Waker>);
 
-impl Bell {
+impl Notifier {
     fn ring(&self) {
         self.0.iter().for_each(Waker::wake);
     }
 }
 
-impl Drop for Bell {
+impl Drop for Notifier {
     fn drop(&mut self) {
         self.ring();
     }
@@ -288,7 +288,7 @@ impl Client {
         let multiplexer = Multiplexer::new(link, inbox, router.clone(), rng);
         let thread = Arc::new(Thread {
             orders,
-            bell: Bell(waker),
+            notifier: Notifier(waker),
             nonces,
             measured: Arc::clone(&multiplexer.measured),
         });
@@ -361,20 +361,20 @@ impl Client {
     /// the leader which slot it must reach, and waits until it has. Other servers are tried if it does not respond.
     pub fn read_at(&self, query: impl AsRef<[u8]>, server: Address) -> Pending<Vec<u8>> {
         let read = Operation::ReadHere(query.as_ref().into());
-        self.begin_at(Whom::Server(server), read, |ended| Ok(value(ended)?.value))
+        self.begin_at(Target::Server(server), read, |ended| Ok(value(ended)?.value))
     }
 
     /// Queries one server's state machine, however stale: `server` if it is given and responds, otherwise any. Needs no
     /// leader and no quorum.
     pub fn read_stale(&self, query: impl AsRef<[u8]>, server: Option<Address>) -> Pending<Stale> {
-        let whom = server.map_or(Whom::Any, Whom::Server);
-        self.begin_at(whom, Operation::ReadStale(query.as_ref().into()), value)
+        let target = server.map_or(Target::Any, Target::Server);
+        self.begin_at(target, Operation::ReadStale(query.as_ref().into()), value)
     }
 
     /// Like [`Client::read_stale`], but asks the next server if none is given. Later requests go where they would have gone without it.
     #[doc(hidden)]
     pub fn read_stale_aside(&self, query: &[u8], server: Option<SocketAddr>) -> Pending<Stale> {
-        self.begin_at(Whom::Aside(server), Operation::ReadStale(query.into()), value)
+        self.begin_at(Target::Aside(server), Operation::ReadStale(query.into()), value)
     }
 
     /// Watches the log, starting at slot `first`.
@@ -443,8 +443,8 @@ impl Client {
         self.thread.measured.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn owner(&self) -> Whom {
-        if self.is_routed { Whom::Owner } else { Whom::Any }
+    fn owner(&self) -> Target {
+        if self.is_routed { Target::Owner } else { Target::Any }
     }
 
     fn begin<T: 'static>(
@@ -452,12 +452,12 @@ impl Client {
         operation: Operation,
         read: fn(Completion) -> Result<T, ClientError>,
     ) -> Pending<T> {
-        self.begin_at(Whom::Any, operation, read)
+        self.begin_at(Target::Any, operation, read)
     }
 
     fn begin_at<T: 'static>(
         &self,
-        whom: Whom,
+        target: Target,
         operation: Operation,
         read: fn(Completion) -> Result<T, ClientError>,
     ) -> Pending<T> {
@@ -468,7 +468,7 @@ impl Client {
             let order = Order {
                 group: self.group,
                 operation,
-                whom,
+                target,
                 timeout: self.timeout,
                 is_patient: self.is_patient,
                 done,
@@ -480,7 +480,7 @@ impl Client {
 
     fn order(&self, order: Ordered) {
         let _ = self.thread.orders.send(order); // If the thread has exited, the caller sees the order dropped.
-        self.thread.bell.ring();
+        self.thread.notifier.ring();
     }
 }
 
@@ -498,7 +498,7 @@ impl Groups for Client {
 
     fn read_any(&self, group: u16, question: Vec<u8>) -> Pending<Vec<u8>> {
         let read = Operation::ReadStale(question.into());
-        self.in_group(group).begin_at(Whom::Next, read, |ended| Ok(value(ended)?.value))
+        self.in_group(group).begin_at(Target::Next, read, |ended| Ok(value(ended)?.value))
     }
 
     async fn pause(&self, length: Duration) {

@@ -69,7 +69,7 @@ const LOOKS_MAX: usize = 64;
 /// ```
 #[derive(Debug)]
 pub struct Socket<N = Udp> {
-    way: Way<N>,
+    link: Link<N>,
     outbox: Outbox,
     unpacker: Unpacker,
     /// Counters for outgoing traffic.
@@ -78,7 +78,7 @@ pub struct Socket<N = Udp> {
 
 /// The network, with or without the secure layer.
 #[derive(Debug)]
-enum Way<N> {
+enum Link<N> {
     /// Unauthenticated.
     Open(N),
     /// Peers need a key.
@@ -105,13 +105,13 @@ impl Socket {
     /// # Errors
     /// If the system call fails.
     pub fn address(&self) -> io::Result<SocketAddr> {
-        self.way.network().address()
+        self.link.network().address()
     }
 
     /// A handle with which another thread can end [`Socket::wait`].
     #[must_use]
     pub fn waker(&self) -> Waker {
-        self.way.network().waker()
+        self.link.network().waker()
     }
 }
 
@@ -126,18 +126,18 @@ impl<N: Network> Socket<N> {
     ) -> Self {
         let overhead = if credentials.is_some() { OVERHEAD } else { 0 };
         let outbox = Outbox::new(origin, datagram_bytes.saturating_sub(overhead), entropy.numbers_key());
-        let way = match credentials {
-            Some(keys) => Way::Guarded(Box::new(Secure::new(network, entropy, origin, keys))),
-            None => Way::Open(network),
+        let link = match credentials {
+            Some(keys) => Link::Guarded(Box::new(Secure::new(network, entropy, origin, keys))),
+            None => Link::Open(network),
         };
-        Self { way, outbox, unpacker: Unpacker::new(origin.cluster), counters: Counters::default() }
+        Self { link, outbox, unpacker: Unpacker::new(origin.cluster), counters: Counters::default() }
     }
 
     /// Sets the limits on key lifetime.
     #[must_use]
     pub fn with_policy(mut self, policy: RekeyPolicy) -> Self {
-        if let Way::Guarded(secure) = self.way {
-            self.way = Way::Guarded(Box::new(secure.with_policy(policy)));
+        if let Link::Guarded(secure) = self.link {
+            self.link = Link::Guarded(Box::new(secure.with_policy(policy)));
         }
         self
     }
@@ -145,24 +145,24 @@ impl<N: Network> Socket<N> {
     /// Sends a message once its datagram is full, or at the next [`Socket::flush`]. An oversized message is dropped and counted;
     /// to the requester it looks like a loss.
     pub fn send(&mut self, to: SocketAddr, channel: u16, message: &impl Serialize) {
-        self.outbox.push(to, channel, message, &mut self.way, &mut self.counters);
+        self.outbox.push(to, channel, message, &mut self.link, &mut self.counters);
     }
 
     /// Sends all buffered messages.
     pub fn flush(&mut self) {
-        self.outbox.flush(&mut self.way, &mut self.counters);
+        self.outbox.flush(&mut self.link, &mut self.counters);
     }
 
     /// How many datagrams to this address wait in this process, because the link is slower than the sender.
     #[must_use]
     pub fn waiting(&self, to: SocketAddr) -> usize {
-        self.way.network().waiting(to)
+        self.link.network().waiting(to)
     }
 
     /// The network's clock: time since an arbitrary origin.
     #[must_use]
     pub fn now(&self) -> Duration {
-        self.way.network().now()
+        self.link.network().now()
     }
 
     /// Blocks until a datagram arrives, [`Waker::wake`] is called or `wait` elapses (`None`: no timeout).
@@ -170,7 +170,7 @@ impl<N: Network> Socket<N> {
     /// # Errors
     /// If nothing can be received any more.
     pub fn wait(&mut self, wait: Option<Duration>) -> io::Result<()> {
-        self.way.network_mut().wait(wait)
+        self.link.network_mut().wait(wait)
     }
 
     /// Receives the messages of the next datagram without blocking. Returns false if there was none.
@@ -179,7 +179,7 @@ impl<N: Network> Socket<N> {
     /// If nothing can be received any more.
     pub fn receive(&mut self, received: &mut Received) -> io::Result<bool> {
         for _ in 0..LOOKS_MAX {
-            let Some((length, from, peer)) = self.way.receive(received.room())? else { return Ok(false) };
+            let Some((length, from, peer)) = self.link.receive(received.room())? else { return Ok(false) };
             (received.from, received.peer, received.length) = (from, peer, length);
             if self.unpacker.take_apart(received).is_ok() {
                 return Ok(true);
@@ -190,14 +190,14 @@ impl<N: Network> Socket<N> {
 
     /// Sets a server's public keys, even if the credentials did not list that server.
     pub fn set_keys(&mut self, server: u8, keys: Vec<PublicKey>) {
-        if let Way::Guarded(secure) = &mut self.way {
+        if let Link::Guarded(secure) = &mut self.link {
             secure.set_keys(server, keys);
         }
     }
 
     /// Changes a server's address in the credentials.
     pub fn set_address(&mut self, server: u8, address: SocketAddr) {
-        if let Way::Guarded(secure) = &mut self.way {
+        if let Link::Guarded(secure) = &mut self.link {
             secure.set_address(server, address);
         }
     }
@@ -206,9 +206,9 @@ impl<N: Network> Socket<N> {
     #[must_use]
     pub fn counters(&self) -> Counters {
         let mut counters = self.counters;
-        counters.unsent += self.way.network().dropped_after_waiting();
+        counters.unsent += self.link.network().dropped_after_waiting();
         counters.add_received(self.unpacker.counters());
-        if let Way::Guarded(secure) = &self.way {
+        if let Link::Guarded(secure) = &self.link {
             counters.add_received(secure.drops());
         }
         counters
@@ -217,23 +217,23 @@ impl<N: Network> Socket<N> {
     /// How many datagrams the operating system dropped since the socket was bound, because its buffer was full.
     #[must_use]
     pub fn overflowed(&self) -> u64 {
-        self.way.network().overflowed()
+        self.link.network().overflowed()
     }
 
     /// The reason a server rejected this endpoint, provided no server has ever accepted it.
     #[must_use]
     pub fn refusal(&self) -> Option<Refusal> {
-        match &self.way {
-            Way::Open(_) => None,
-            Way::Guarded(secure) => secure.refusal(),
+        match &self.link {
+            Link::Open(_) => None,
+            Link::Guarded(secure) => secure.refusal(),
         }
     }
 
     /// A warning about a rejected peer, if there is one.
     pub fn take_warning(&mut self) -> Option<String> {
-        match &mut self.way {
-            Way::Open(_) => None,
-            Way::Guarded(secure) => secure.take_warning(),
+        match &mut self.link {
+            Link::Open(_) => None,
+            Link::Guarded(secure) => secure.take_warning(),
         }
     }
 }
@@ -250,7 +250,7 @@ impl<N: Network> Socket<N> {
 
     /// The size of the longest plaintext, and what encryption adds to it.
     pub(crate) fn datagram_bytes(&self) -> (usize, usize) {
-        let overhead = if matches!(self.way, Way::Guarded(_)) { OVERHEAD } else { 0 };
+        let overhead = if matches!(self.link, Link::Guarded(_)) { OVERHEAD } else { 0 };
         (self.outbox.datagram_bytes.clamp(DATAGRAM_BYTES_MIN, DATAGRAM_BYTES_MAX - overhead), overhead)
     }
 
@@ -262,9 +262,9 @@ impl<N: Network> Socket<N> {
     /// Sends a datagram that lacks only its checksum.
     pub(crate) fn send_datagram(&mut self, to: SocketAddr, datagram: &mut [u8], is_answered: bool) {
         seal(datagram);
-        let is_sent = match &mut self.way {
-            Way::Guarded(secure) if !is_answered => secure.send_unanswered(to, datagram),
-            way => way.send(to, datagram),
+        let is_sent = match &mut self.link {
+            Link::Guarded(secure) if !is_answered => secure.send_unanswered(to, datagram),
+            link => link.send(to, datagram),
         };
         count(is_sent, datagram, &mut self.counters);
     }
@@ -274,7 +274,7 @@ impl<N: Network> Socket<N> {
         let is_too_long = body.len() > crate::MESSAGE_BYTES_MAX;
         self.counters.messages_too_long += u64::from(is_too_long);
         self.counters.messages_sent += u64::from(!is_too_long);
-        self.outbox.packer(to).note_waiting(self.way.network().waiting(to));
+        self.outbox.packer(to).note_waiting(self.link.network().waiting(to));
         self.send_encoded(to, channel, body);
     }
 
@@ -283,15 +283,15 @@ impl<N: Network> Socket<N> {
         let _ = self
             .outbox
             .packer(to)
-            .push_bytes(channel, body, |datagram| send(&mut self.way, to, datagram, &mut self.counters));
+            .push_bytes(channel, body, |datagram| send(&mut self.link, to, datagram, &mut self.counters));
     }
 
     pub(crate) fn allow_offload(&mut self, is_allowed: bool) -> bool {
-        self.way.network_mut().allow_offload(is_allowed)
+        self.link.network_mut().allow_offload(is_allowed)
     }
 
     pub(crate) fn network_mut(&mut self) -> &mut N {
-        self.way.network_mut()
+        self.link.network_mut()
     }
 
     pub(crate) fn offer_pacing(&mut self, to: SocketAddr) {
@@ -299,7 +299,7 @@ impl<N: Network> Socket<N> {
     }
 }
 
-impl<N: Network> Way<N> {
+impl<N: Network> Link<N> {
     fn network(&self) -> &N {
         match self {
             Self::Open(network) => network,
@@ -380,12 +380,12 @@ impl Outbox {
         to: SocketAddr,
         channel: u16,
         body: &impl Serialize,
-        way: &mut Way<N>,
+        link: &mut Link<N>,
         counters: &mut Counters,
     ) {
         let packer = self.packer(to);
-        packer.note_waiting(way.network().waiting(to));
-        let pushed = packer.push(channel, body, |datagram| send(way, to, datagram, counters));
+        packer.note_waiting(link.network().waiting(to));
+        let pushed = packer.push(channel, body, |datagram| send(link, to, datagram, counters));
         match pushed {
             Ok(()) => counters.messages_sent += 1,
             Err(_) => counters.messages_too_long += 1,
@@ -403,11 +403,11 @@ impl Outbox {
         &mut destination.packer
     }
 
-    fn flush<N: Network>(&mut self, way: &mut Way<N>, counters: &mut Counters) {
+    fn flush<N: Network>(&mut self, link: &mut Link<N>, counters: &mut Counters) {
         for place in self.unsent.drain(..) {
             let Destination { address, packer, waits } = &mut self.destinations[place];
             *waits = false;
-            packer.flush(|datagram| send(way, *address, datagram, counters));
+            packer.flush(|datagram| send(link, *address, datagram, counters));
         }
         if self.destinations.len() > DESTINATIONS_MAX {
             self.destinations.clear();
@@ -432,9 +432,9 @@ impl Outbox {
     }
 }
 
-fn send<N: Network>(way: &mut Way<N>, to: SocketAddr, datagram: &[u8], counters: &mut Counters) {
-    way.network_mut().allow_fragments(true); // Nothing would tell that this datagram is too long.
-    count(way.send(to, datagram), datagram, counters);
+fn send<N: Network>(link: &mut Link<N>, to: SocketAddr, datagram: &[u8], counters: &mut Counters) {
+    link.network_mut().allow_fragments(true); // Nothing would tell that this datagram is too long.
+    count(link.send(to, datagram), datagram, counters);
 }
 
 fn count(is_sent: bool, datagram: &[u8], counters: &mut Counters) {

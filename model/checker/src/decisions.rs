@@ -12,7 +12,7 @@ mod salvage;
 mod versions;
 mod world;
 
-pub use world::{Decision, Explored, Mistake, Run, Task};
+pub use world::{Decision, Mistake, Run, SearchResult, Task};
 
 /// All of the models.
 // A constant would have the searches compiled in the crate that uses it, which is not optimised.

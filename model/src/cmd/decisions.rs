@@ -11,7 +11,7 @@ use model::search::Request;
 use model::search::engine::Limits;
 use model::tell::report::grouped;
 use model::variants::Variant;
-use model_checker::internal::{DECISIONS, Decision, Explored, Mistake, Run, Task};
+use model_checker::internal::{DECISIONS, Decision, Mistake, Run, SearchResult, Task};
 use serde_json::{Value, json};
 
 use super::print;
@@ -31,12 +31,12 @@ fn variants() -> impl Iterator<Item = (Decision, Mistake)> {
     DECISIONS.into_iter().flat_map(|decision| decision.mistakes.iter().map(move |&it| (decision, it)))
 }
 
-fn explore_with(decision: Decision, mistake: Mistake) -> Explored {
+fn explore_with(decision: Decision, mistake: Mistake) -> SearchResult {
     (decision.explore)(Task { mistake: Some(mistake), limits: None })
 }
 
 /// The searches of some models.
-pub(super) struct Verdicts(Vec<(Decision, Explored)>);
+pub(super) struct Verdicts(Vec<(Decision, SearchResult)>);
 
 impl Verdicts {
     /// Explores all models without a mistake, within the limits of a request.
@@ -84,7 +84,9 @@ impl Verdicts {
     /// What has gone wrong, step by step.
     pub(super) fn failures(&self) -> String {
         let mut text = String::new();
-        for (Decision { name, handler, claim, .. }, Explored { run, unreached, incomplete, .. }) in &self.0 {
+        for (Decision { name, handler, claim, .. }, SearchResult { run, unreached, incomplete, .. }) in
+            &self.0
+        {
             incomplete.iter().for_each(|why| {
                 _ = writeln!(text, "INCOMPLETE: the model '{name}' was stopped, because {why}.");
             });
@@ -105,8 +107,8 @@ impl Verdicts {
     pub(super) fn json(&self) -> Value {
         let of = |(
             Decision { name, claim, .. },
-            Explored { states, sampled, run, unreached, incomplete, .. },
-        ): &(Decision, Explored)| {
+            SearchResult { states, sampled, run, unreached, incomplete, .. },
+        ): &(Decision, SearchResult)| {
             let run =
                 run.as_ref().map(|it| json!({"setting": it.setting, "steps": it.steps, "why": it.fault}));
             json!({"name": name, "claim": claim, "states": states, "sampled_runs": sampled, "counterexample": run, "unreached": unreached, "incomplete": incomplete})
@@ -147,7 +149,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         return Ok(exit);
     }
     let mut text = String::from("With the handlers as they are:\n");
-    for (Decision { name, claim, .. }, Explored { states, sampled, run, .. }) in &verdicts.0 {
+    for (Decision { name, claim, .. }, SearchResult { states, sampled, run, .. }) in &verdicts.0 {
         let verdict = if run.is_some() { "VIOLATED" } else { "holds" };
         let (count, unit) = if *sampled > 0 { (sampled, "samples") } else { (states, "states") };
         let _ = writeln!(text, "  {name:9} {:>7} {unit:8} {verdict}: {claim}", grouped(*count));

@@ -1,4 +1,4 @@
-//! Many inputs in one step: clients' commands, their reads, or a [`Run`].
+//! Many inputs in one step: clients' commands, their reads, or a [`MessageBatch`].
 //!
 //! A batch leaves a server exactly as its single inputs would, so all that is checked and proved of those holds for it. It saves
 //! work only in the steady state, and is otherwise taken apart. [`equals_its_inputs`] states the claim. The model asks it in the
@@ -7,7 +7,7 @@
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use crate::extensions::message_batch::{Proposals, Run, Votes, slots_from};
+use crate::extensions::message_batch::{MessageBatch, Proposals, Votes, slots_from};
 use crate::record::Record;
 use crate::replica::{Input, Replica, Role};
 use crate::rules::Rules;
@@ -27,7 +27,7 @@ pub enum Batch<V> {
     /// An [`Input::Submit`] for each command.
     Submit(Vec<Command<V>>),
     /// An [`Input::Receive`] for each message.
-    Receive(Sender, Run<V>),
+    Receive(Sender, MessageBatch<V>),
 }
 
 impl<V> Batch<V> {
@@ -50,11 +50,11 @@ impl<V> Batch<V> {
             match (&mut batch, input) {
                 (None, Input::Submit(command)) => batch = Some(Self::Submit(Vec::from([command]))),
                 (None, Input::Receive { from, incarnation, message }) => {
-                    batch = Some(Self::Receive((from, incarnation), Run::One(message)));
+                    batch = Some(Self::Receive((from, incarnation), MessageBatch::One(message)));
                 }
                 (Some(Self::Submit(commands)), Input::Submit(command)) => commands.push(command),
                 (Some(Self::Receive(sender, run)), Input::Receive { from, incarnation, message }) => {
-                    if *sender != (from, incarnation) || run.join(Run::One(message)).is_some() {
+                    if *sender != (from, incarnation) || run.join(MessageBatch::One(message)).is_some() {
                         return None;
                     }
                 }
@@ -67,16 +67,16 @@ impl<V> Batch<V> {
 
 /// The last effect of a batch: a run to send. [`Effect`] is released, and has no room for it.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct SendRun<V> {
+pub struct SendBatch<V> {
     /// The receivers.
     pub to: ServerSet,
     /// What each gets.
-    pub run: Run<V>,
+    pub run: MessageBatch<V>,
     /// When it may leave.
     pub when: When,
 }
 
-impl<V: Clone> SendRun<V> {
+impl<V: Clone> SendBatch<V> {
     /// Lists it as single effects, one receiver after another.
     pub fn list(self, effects: &mut Effects<V>) {
         let (messages, when) = (self.run.into_messages(), self.when);
@@ -93,10 +93,10 @@ pub fn step_batch<V: Value>(
     batch: Batch<V>,
     now: LocalTime,
     effects: &mut Effects<V>,
-) -> Option<SendRun<V>> {
+) -> Option<SendBatch<V>> {
     let mut voted = Vec::new();
     let send = step_batch_with_votes(replica, batch, now, effects, &mut voted)?;
-    if let Run::Accept(Votes { view, .. }) = send.run {
+    if let MessageBatch::Accept(Votes { view, .. }) = send.run {
         for (slot, command) in voted {
             effects.push(Effect::Persist(Record::Vote { view, slot, command }));
         }
@@ -112,14 +112,16 @@ pub fn step_batch_with_votes<V: Value>(
     now: LocalTime,
     effects: &mut Effects<V>,
     voted: &mut Vec<(Slot, Command<V>)>,
-) -> Option<SendRun<V>> {
+) -> Option<SendBatch<V>> {
     match batch {
         Batch::Submit(commands) => return replica.submit_all(commands, effects),
-        Batch::Receive(sender, Run::One(message)) => replica.receive_from(sender, message, now, effects),
-        Batch::Receive(sender, Run::Propose(proposals)) => {
+        Batch::Receive(sender, MessageBatch::One(message)) => {
+            replica.receive_from(sender, message, now, effects);
+        }
+        Batch::Receive(sender, MessageBatch::Propose(proposals)) => {
             return replica.on_proposals(sender, proposals, now, effects, voted);
         }
-        Batch::Receive(sender, Run::Accept(votes)) => replica.on_votes(sender, votes, now, effects),
+        Batch::Receive(sender, MessageBatch::Accept(votes)) => replica.on_votes(sender, votes, now, effects),
     }
     None
 }
@@ -141,7 +143,7 @@ pub fn step_reads<V: Value>(
 }
 
 impl<V: Value, R: Rules> Replica<V, R> {
-    fn submit_all(&mut self, commands: Vec<Command<V>>, effects: &mut Effects<V>) -> Option<SendRun<V>> {
+    fn submit_all(&mut self, commands: Vec<Command<V>>, effects: &mut Effects<V>) -> Option<SendBatch<V>> {
         let first = match &self.role {
             // No slot is skipped, and nothing older waits to be sent.
             Role::Leading(it) if it.next > self.history().last() && it.unsent.is_none() => it.next,
@@ -163,9 +165,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
             commands: proposed,
         };
         // At once, as in `send_proposals_from`.
-        (first < leading.next).then(|| SendRun {
+        (first < leading.next).then(|| SendBatch {
             to: self.members().collect(),
-            run: Run::Propose(proposals),
+            run: MessageBatch::Propose(proposals),
             when: When::AtOnce,
         })
     }
@@ -178,7 +180,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         now: LocalTime,
         effects: &mut Effects<V>,
         voted: &mut Vec<(Slot, Command<V>)>,
-    ) -> Option<SendRun<V>> {
+    ) -> Option<SendBatch<V>> {
         let is_countable = commands.len() <= u16::MAX.into();
         let mut proposals = slots_from(first).zip(commands).peekable();
         let single = |(slot, command)| Message::Propose { view, slot, command, committed };
@@ -199,9 +201,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
             }
         }
         proposals.for_each(|rest| self.receive_from(sender, single(rest), now, effects));
-        (votes.count > 0).then(|| SendRun {
+        (votes.count > 0).then(|| SendBatch {
             to: [view.leader].into_iter().collect(),
-            run: Run::Accept(votes),
+            run: MessageBatch::Accept(votes),
             when: When::Durable,
         })
     }
@@ -209,7 +211,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// Counts all votes first, so that one record commits what they have chosen.
     fn on_votes(&mut self, sender: Sender, votes: Votes, now: LocalTime, effects: &mut Effects<V>) {
         if !self.may_count_together(sender, votes) {
-            let messages = Run::Accept(votes).into_messages();
+            let messages = MessageBatch::Accept(votes).into_messages();
             return messages.into_iter().for_each(|it| self.receive_from(sender, it, now, effects));
         }
         let Role::Leading(leading) = &mut self.role else { return };
@@ -318,11 +320,11 @@ mod tests {
         let votes = step_batch(&mut replica, Batch::Receive((ME, 0), proposals.run), NOW, effects).unwrap();
         assert_eq!(
             (votes.run, votes.when),
-            (Run::Accept(Votes { view: MINE, first: Slot(2), count: 99 }), When::Durable)
+            (MessageBatch::Accept(Votes { view: MINE, first: Slot(2), count: 99 }), When::Durable)
         );
         *effects = Effects::new();
         for from in [ME, OTHER] {
-            let votes = Run::Accept(Votes { view: MINE, first: Slot(1), count: 100 });
+            let votes = MessageBatch::Accept(Votes { view: MINE, first: Slot(1), count: 100 });
             assert_eq!(step_batch(&mut replica, Batch::Receive((from, 0), votes), NOW, effects), None);
         }
         assert!(

@@ -46,7 +46,7 @@ impl Votes {
 
 /// One or more messages from one server to another.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Run<V> {
+pub enum MessageBatch<V> {
     /// Any message.
     One(Message<V>),
     /// Proposals.
@@ -58,7 +58,7 @@ pub enum Run<V> {
 /// A run's view, its committed slot if it has proposals, its first slot and its length.
 type Shape = (View, Option<Slot>, Slot, usize);
 
-impl<V> Run<V> {
+impl<V> MessageBatch<V> {
     /// Its single messages, in order.
     pub fn into_messages(self) -> Vec<Message<V>> {
         match self {
@@ -144,12 +144,16 @@ mod tests {
         let mut whole = 0;
         for at in 0..all.len().pow(3) {
             let three = [0, 1, 2].map(|digit| all[at / all.len().pow(digit) % all.len()].clone());
-            let [mut first, mut second, third] = three.clone().map(Run::One);
+            let [mut first, mut second, third] = three.clone().map(MessageBatch::One);
             let third = second.join(third);
             let second = first.join(second);
             whole += usize::from(second.is_none() && third.is_none());
             assert!(
-                [Some(first), second, third].into_iter().flatten().flat_map(Run::into_messages).eq(three)
+                [Some(first), second, third]
+                    .into_iter()
+                    .flatten()
+                    .flat_map(MessageBatch::into_messages)
+                    .eq(three)
             );
         }
         assert_eq!(whole, 6, "slots 1 to 3, of three kinds in two views");
@@ -158,7 +162,7 @@ mod tests {
     #[test]
     fn a_run_of_the_greatest_length_takes_no_more() {
         let votes = Votes { view: MINE, first: Slot(1), count: u16::MAX };
-        let next = Run::<u8>::One(Message::Accept { view: MINE, slot: votes.end() });
-        assert_eq!(Run::Accept(votes).join(next.clone()), Some(next));
+        let next = MessageBatch::<u8>::One(Message::Accept { view: MINE, slot: votes.end() });
+        assert_eq!(MessageBatch::Accept(votes).join(next.clone()), Some(next));
     }
 }

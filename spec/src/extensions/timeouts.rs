@@ -1,6 +1,6 @@
 //! How long a server waits for an answer that is known to be slow.
 //!
-//! The configured timeouts suit fast disks and short messages. With each timeout the server reports [`Facts`], and [`decide`] says
+//! The configured timeouts suit fast disks and short messages. With each timeout the server reports [`Delays`], and [`decide`] says
 //! whether it has waited long enough. Safety does not rest on this: it only puts off standing for election, leaving a view, or
 //! repeating proposals and requests.
 
@@ -49,7 +49,7 @@ pub struct Reachable {
 
 /// What a server knows when a timer runs out.
 #[derive(Clone, Debug, Default)]
-pub struct Facts {
+pub struct Delays {
     /// The time since the deadline that the handlers set.
     pub overdue: Span,
     /// Who can answer.
@@ -86,46 +86,46 @@ pub enum Verdict {
 }
 
 /// Decides on a timeout.
-pub fn decide(replica: &Replica<impl Value, impl Rules>, timer: Timer, facts: &Facts) -> Verdict {
+pub fn decide(replica: &Replica<impl Value, impl Rules>, timer: Timer, delays: &Delays) -> Verdict {
     let config = replica.config();
     match (timer, replica.role()) {
         (Timer::Renew, Role::Leading(leading)) => {
-            let Some(patience) = for_quorum(replica, Phase::Two, facts, |_| true) else {
+            let Some(patience) = for_quorum(replica, Phase::Two, delays, |_| true) else {
                 return Verdict::Expire;
             };
-            let is_arriving = leading.idle_renewals > 0 && !facts.proposal_arrives_at.is_empty();
+            let is_arriving = leading.idle_renewals > 0 && !delays.proposal_arrives_at.is_empty();
             let patience =
                 if is_arriving { config.renew_interval.times(ROUNDS_MAX.cast_signed()) } else { patience };
             if terms(replica, patience) > 1 { Verdict::Renew(patience) } else { Verdict::Expire }
         }
-        (Timer::Election, Role::Follower) if !replica.misses_leader() && awaits_leader(replica, facts) => {
+        (Timer::Election, Role::Follower) if !replica.misses_leader() && awaits_leader(replica, delays) => {
             Verdict::PutOff(config.election_timeout, config.election_spread)
         }
         // Under load some proposals are always open. They are repeated only once the oldest has waited a whole interval.
         (Timer::Retry, Role::Leading(leading)) => {
-            match leading.proposals.keys().next().zip(facts.next_at_retry) {
+            match leading.proposals.keys().next().zip(delays.next_at_retry) {
                 Some((&oldest, next)) if oldest >= next => Verdict::PutOff(config.retry_interval, Span::ZERO),
                 _ => Verdict::Expire,
             }
         }
         // The timer keeps its interval, so that a new leader gets the requests as soon as ever.
-        (Timer::Forward, _) if awaits_answer(replica, facts) => {
+        (Timer::Forward, _) if awaits_answer(replica, delays) => {
             Verdict::PutOff(config.forward_interval, Span::ZERO)
         }
         _ => Verdict::Expire,
     }
 }
 
-/// What to report as [`Facts::forwarded`] from this timeout on.
+/// What to report as [`Delays::forwarded`] from this timeout on.
 pub fn forwarded(
     replica: &Replica<impl Value, impl Rules>,
     timer: Timer,
-    facts: &Facts,
+    delays: &Delays,
 ) -> Option<Forwarded> {
-    if timer != Timer::Forward || awaits_answer(replica, facts) {
-        return facts.forwarded;
+    if timer != Timer::Forward || awaits_answer(replica, delays) {
+        return delays.forwarded;
     }
-    Some(match unanswered(replica, facts) {
+    Some(match unanswered(replica, delays) {
         Some(last) => Forwarded { doublings: FORWARD_DOUBLINGS_MAX.min(last.doublings + 1), ..last },
         None => {
             Forwarded { view: replica.durable().promised, request: replica.waiting().next()?, doublings: 1 }
@@ -133,24 +133,28 @@ pub fn forwarded(
     })
 }
 
-fn unanswered(replica: &Replica<impl Value, impl Rules>, facts: &Facts) -> Option<Forwarded> {
-    facts
+fn unanswered(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> Option<Forwarded> {
+    delays
         .forwarded
         .filter(|it| it.view == replica.durable().promised && replica.waiting.contains(&it.request))
 }
 
-fn awaits_answer(replica: &Replica<impl Value, impl Rules>, facts: &Facts) -> bool {
-    unanswered(replica, facts).is_some_and(|last| {
-        let intervals = if facts.is_behind { FORWARD_INTERVALS_BEHIND } else { 1 << last.doublings };
-        facts.overdue < replica.config().forward_interval.times(intervals - 1)
+fn awaits_answer(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> bool {
+    unanswered(replica, delays).is_some_and(|last| {
+        let intervals = if delays.is_behind { FORWARD_INTERVALS_BEHIND } else { 1 << last.doublings };
+        delays.overdue < replica.config().forward_interval.times(intervals - 1)
     })
 }
 
-/// What to report as [`Facts::next_at_retry`] from this timeout on.
-pub fn next_at_retry(replica: &Replica<impl Value, impl Rules>, timer: Timer, facts: &Facts) -> Option<Slot> {
+/// What to report as [`Delays::next_at_retry`] from this timeout on.
+pub fn next_at_retry(
+    replica: &Replica<impl Value, impl Rules>,
+    timer: Timer,
+    delays: &Delays,
+) -> Option<Slot> {
     match (timer, replica.role()) {
         (Timer::Retry, Role::Leading(leading)) => Some(leading.next),
-        _ => facts.next_at_retry,
+        _ => delays.next_at_retry,
     }
 }
 
@@ -184,34 +188,35 @@ pub fn resigns_for_clock(replica: &Replica<impl Value, impl Rules>, outrun_by: S
         && replica.rules().is_quorum(&replica.epoch().membership, Phase::One, outrun_by)
 }
 
-fn awaits_leader(replica: &Replica<impl Value, impl Rules>, facts: &Facts) -> bool {
+fn awaits_leader(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> bool {
     let (timeout, promised) = (replica.config().election_timeout, replica.durable().promised);
-    let waited = Span(timeout.0.saturating_add(facts.overdue.0));
+    let waited = Span(timeout.0.saturating_add(delays.overdue.0));
     // An election waits for disks. A leader's renewals do not, so a dead one is missed as soon as ever.
     let is_electing = replica.grant().map_or(View::NONE, |grant| grant.view) < promised
-        && facts.reachable.iter().any(|it| it.server == promised.leader);
+        && delays.reachable.iter().any(|it| it.server == promised.leader);
     // An idle disk holds nothing up, however long its last sync took. The candidate has given up, or cannot win.
     let holds_up = |it: &Reachable| {
         is_electing
-            && it.disk_idle_for.min(waited).0 <= facts.report_age_max.0.saturating_add(it.round_trip.0)
+            && it.disk_idle_for.min(waited).0 <= delays.report_age_max.0.saturating_add(it.round_trip.0)
     };
-    for_quorum(replica, Phase::One, facts, holds_up).is_some_and(|patience| waited < patience)
-        || facts.promise_silent_for.is_some_and(|silence| silence.min(waited) < timeout.times(SILENT_TIMEOUTS))
-        || facts.listens_for.is_some_and(|listened| listened < timeout)
+    for_quorum(replica, Phase::One, delays, holds_up).is_some_and(|patience| waited < patience)
+        || delays.promise_silent_for.is_some_and(|silence| silence.min(waited) < timeout.times(SILENT_TIMEOUTS))
+        || delays.listens_for.is_some_and(|listened| listened < timeout)
         // Clients would wait for its backlog. All servers may have one, so it lets the others go first only once.
-        || (facts.backlog > timeout && facts.overdue < timeout)
+        || (delays.backlog > timeout && delays.overdue < timeout)
 }
 
 /// The patience that the fastest quorum needs, so that a slow minority adds nothing. None if no quorum is reachable.
 fn for_quorum(
     replica: &Replica<impl Value, impl Rules>,
     phase: Phase,
-    facts: &Facts,
+    delays: &Delays,
     counts_sync: impl Fn(&Reachable) -> bool,
 ) -> Option<Span> {
     let delay =
         |it: &Reachable| Span(it.round_trip.0.saturating_add(if counts_sync(it) { it.sync.0 } else { 0 }));
-    let asked = facts.reachable.iter().filter(|it| phase == Phase::One || !facts.skipped.contains(it.server));
+    let asked =
+        delays.reachable.iter().filter(|it| phase == Phase::One || !delays.skipped.contains(it.server));
     let mut delays: Vec<_> = asked.map(|it| (delay(it), it.server)).collect();
     delays.sort_unstable();
     let mut fastest = ServerSet::EMPTY;
@@ -232,14 +237,14 @@ mod tests {
     use super::*;
     use crate::testing::{ME, OTHER, THIRD, give, leader, open, prepare, renew, start, with_leases};
 
-    fn with_syncs(syncs: &[i64]) -> Facts {
+    fn with_syncs(syncs: &[i64]) -> Delays {
         let of = |(server, &sync)| Reachable {
             server,
             round_trip: Span::ZERO,
             sync: Span(sync),
             disk_idle_for: Span::ZERO,
         };
-        Facts { reachable: [ME, OTHER, THIRD].into_iter().zip(syncs).map(of).collect(), ..Facts::default() }
+        Delays { reachable: [ME, OTHER, THIRD].into_iter().zip(syncs).map(of).collect(), ..Delays::default() }
     }
 
     #[test]
@@ -247,7 +252,7 @@ mod tests {
         let mut replica = leader(with_leases());
         replica.submit(open(1), &mut Effects::new());
         let repeats = |next_at_retry| {
-            decide(&replica, Timer::Retry, &Facts { next_at_retry, ..Facts::default() }) == Verdict::Expire
+            decide(&replica, Timer::Retry, &Delays { next_at_retry, ..Delays::default() }) == Verdict::Expire
         };
         assert_eq!([None, Some(Slot(1)), Some(Slot(2))].map(repeats), [true, false, true]);
     }
@@ -265,8 +270,8 @@ mod tests {
         assert_eq!(verdict(&[0, 9_000, 0]), Verdict::Expire);
         assert_eq!(verdict(&[0, 9_000, 5_000]), Verdict::Renew(Span(20_000)));
         assert_eq!(verdict(&[9_000]), Verdict::Expire, "it may be deaf");
-        let facts = Facts { skipped: [THIRD].into_iter().collect(), ..with_syncs(&[0, 9_000, 0]) };
-        assert_eq!(decide(&leader(with_leases()), Timer::Renew, &facts), Verdict::Renew(Span(36_000)));
+        let delays = Delays { skipped: [THIRD].into_iter().collect(), ..with_syncs(&[0, 9_000, 0]) };
+        assert_eq!(decide(&leader(with_leases()), Timer::Renew, &delays), Verdict::Renew(Span(36_000)));
     }
 
     #[test]
@@ -275,7 +280,7 @@ mod tests {
         give(&mut replica, OTHER, prepare(view, 0));
         assert_ne!(decide(&replica, Timer::Election, &slow), Verdict::Expire);
         assert_eq!(
-            decide(&replica, Timer::Election, &Facts { overdue: Span(36_000), ..slow.clone() }),
+            decide(&replica, Timer::Election, &Delays { overdue: Span(36_000), ..slow.clone() }),
             Verdict::Expire
         );
         give(&mut replica, OTHER, renew(view, 1));
@@ -287,10 +292,10 @@ mod tests {
         let mut replica = start(with_leases());
         give(&mut replica, OTHER, prepare(View::new(1, OTHER), 0));
         let expires = |(idle, overdue)| {
-            let mut facts =
-                Facts { overdue: Span(overdue), report_age_max: Span(5_000), ..with_syncs(&[9_000; 3]) };
-            facts.reachable.iter_mut().for_each(|it| it.disk_idle_for = Span(idle));
-            decide(&replica, Timer::Election, &facts) == Verdict::Expire
+            let mut delays =
+                Delays { overdue: Span(overdue), report_age_max: Span(5_000), ..with_syncs(&[9_000; 3]) };
+            delays.reachable.iter_mut().for_each(|it| it.disk_idle_for = Span(idle));
+            decide(&replica, Timer::Election, &delays) == Verdict::Expire
         };
         assert_eq!([(6_000, 0), (4_000, 6_000), (6_000, 6_000)].map(expires), [false, false, true]);
     }
@@ -298,29 +303,29 @@ mod tests {
     #[test]
     fn a_backlog_or_a_full_disk_puts_off_an_election_once_and_a_silent_promise_twice() {
         let (replica, timeout, long) = (start(with_leases()), with_leases().election_timeout, Span(i64::MAX));
-        let times = |facts: &dyn Fn(Span) -> Facts| {
-            let after = |overdue| decide(&replica, Timer::Election, &Facts { overdue, ..facts(overdue) });
+        let times = |delays: &dyn Fn(Span) -> Delays| {
+            let after = |overdue| decide(&replica, Timer::Election, &Delays { overdue, ..delays(overdue) });
             (0..9).position(|times| after(timeout.times(times)) == Verdict::Expire)
         };
-        assert_eq!(times(&|_| Facts { backlog: long, ..Facts::default() }), Some(1));
-        assert_eq!(times(&|since| Facts { listens_for: Some(since), ..Facts::default() }), Some(1));
-        assert_eq!(times(&|_| Facts { promise_silent_for: Some(long), ..Facts::default() }), Some(2));
+        assert_eq!(times(&|_| Delays { backlog: long, ..Delays::default() }), Some(1));
+        assert_eq!(times(&|since| Delays { listens_for: Some(since), ..Delays::default() }), Some(1));
+        assert_eq!(times(&|_| Delays { promise_silent_for: Some(long), ..Delays::default() }), Some(2));
     }
 
     #[test]
     fn a_forwarded_request_backs_off_until_the_view_changes() {
         let repeated_at = |is_behind| {
-            let (mut replica, mut facts) = (start(with_leases()), Facts { is_behind, ..Facts::default() });
+            let (mut replica, mut delays) = (start(with_leases()), Delays { is_behind, ..Delays::default() });
             give(&mut replica, OTHER, prepare(View::new(1, OTHER), 0));
             replica.submit(open(1), &mut Effects::new());
             let repeats = |&interval: &u8| {
                 if interval == 13 {
                     give(&mut replica, THIRD, prepare(View::new(2, THIRD), 0));
                 }
-                let expires = decide(&replica, Timer::Forward, &facts) == Verdict::Expire;
-                facts.forwarded = forwarded(&replica, Timer::Forward, &facts);
-                facts.overdue.0 =
-                    if expires { 0 } else { facts.overdue.0 + replica.config().forward_interval.0 };
+                let expires = decide(&replica, Timer::Forward, &delays) == Verdict::Expire;
+                delays.forwarded = forwarded(&replica, Timer::Forward, &delays);
+                delays.overdue.0 =
+                    if expires { 0 } else { delays.overdue.0 + replica.config().forward_interval.0 };
                 expires
             };
             (1..=15).filter(repeats).collect::<Vec<_>>()

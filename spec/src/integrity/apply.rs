@@ -79,18 +79,18 @@ impl Trust {
     }
 
     /// Why a database that has updates is neither adopted nor replaced, if it is.
-    fn refusal(&self, directory: Directory, on_disk: Slot, named: Option<u64>) -> Option<Refusal> {
+    fn refusal(&self, directory: StoredTrust, on_disk: Slot, named: Option<u64>) -> Option<StopReason> {
         let may_replace = |origin: u64| match directory.made_by {
             MadeBy::Init => false,
             MadeBy::Recover => origin >> u32::BITS == u64::from(directory.owner),
             MadeBy::Restore => true,
         };
         match (self.origin, named) {
-            _ if self.database == Database::Ahead(on_disk) => Some(Refusal::Ahead(on_disk)),
-            (Some(_), None) => Some(Refusal::NoOrigin),
+            _ if self.database == Database::Ahead(on_disk) => Some(StopReason::Ahead(on_disk)),
+            (Some(_), None) => Some(StopReason::NoOrigin),
             _ if named == self.origin || named == self.offered => None,
             (None, Some(origin)) if directory.is_new && may_replace(origin) => None,
-            _ => Some(Refusal::OtherOrigin),
+            _ => Some(StopReason::OtherOrigin),
         }
     }
 }
@@ -120,7 +120,7 @@ pub enum MadeBy {
 
 /// What a data directory says at a start.
 #[derive(Clone, Copy, Default, Debug)]
-pub struct Directory {
+pub struct StoredTrust {
     /// The latest [`Applier::trust`].
     pub trust: Trust,
     /// Whether its server has yet to log any value.
@@ -139,7 +139,7 @@ pub struct Directory {
 
 /// What a state machine says at a start. It is never asked again.
 #[derive(Clone, Copy, Default, Debug)]
-pub struct Opened {
+pub struct MachineInfo {
     /// Its database's last update; none if it has no database.
     pub applied: Option<Slot>,
     /// The origin that it has stored.
@@ -164,7 +164,7 @@ pub enum Step {
 
 /// What to take from a snapshot.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Take {
+pub enum RestorePlan {
     /// The state too.
     All,
     /// Only its position, results and hash. The database has all of its updates.
@@ -186,7 +186,7 @@ pub enum Answer {
 
 /// Why the server must stop.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub enum Refusal {
+pub enum StopReason {
     /// The database had this slot before the cluster did.
     Ahead(Slot),
     /// The database names another origin.
@@ -210,7 +210,7 @@ pub struct Applier {
     lacks_state: bool,
     /// A slot that the cluster is known to have reached.
     chosen: Slot,
-    refusal: Option<Refusal>,
+    refusal: Option<StopReason>,
     /// The origin that the database has yet to be given.
     unbound: Option<u64>,
 }
@@ -219,7 +219,11 @@ pub struct Applier {
 impl Applier {
     /// `takes_snapshots` may be slow, and is called only for a database that is older than its directory. Without snapshots nothing
     /// could replace that, so it is adopted.
-    pub fn start(directory: Directory, opened: Opened, takes_snapshots: impl FnOnce() -> bool) -> Self {
+    pub fn start(
+        directory: StoredTrust,
+        opened: MachineInfo,
+        takes_snapshots: impl FnOnce() -> bool,
+    ) -> Self {
         let (mut trust, on_disk) = (directory.trust, opened.applied.unwrap_or(Slot::NONE));
         let refusal = trust.refusal(directory, on_disk, opened.origin).filter(|_| on_disk > Slot::NONE);
         let is_older = directory.is_new && (trust.origin.is_none() || directory.made_by == MadeBy::Recover);
@@ -274,7 +278,7 @@ impl Applier {
             return Step::Skip;
         }
         if !self.reach(slot) {
-            self.refusal = Some(Refusal::OutOfOrder(slot, self.position()));
+            self.refusal = Some(StopReason::OutOfOrder(slot, self.position()));
             return Step::Skip;
         }
         self.last_update = slot;
@@ -295,12 +299,12 @@ impl Applier {
         is_news
     }
 
-    /// The caller has taken [what it was to](Self::take) from a snapshot.
+    /// The caller has taken [what it was to](Self::plan_restore) from a snapshot.
     pub fn on_snapshot(&mut self, slot: Slot, last_update: Slot) {
-        match self.take(slot, last_update) {
-            Take::Nothing => return,
-            Take::Head => {}
-            Take::All => {
+        match self.plan_restore(slot, last_update) {
+            RestorePlan::Nothing => return,
+            RestorePlan::Head => {}
+            RestorePlan::All => {
                 (self.trust.database, self.lacks_state) = (Database::Own, false);
                 self.trust.version_since = self.trust.version_since.min(slot);
                 self.on_disk = self.on_disk.map(|_| Slot::NONE);
@@ -314,7 +318,7 @@ impl Applier {
         self.chosen = self.chosen.max(end);
         if self.on_disk() > end && self.refusal.is_none() {
             self.trust.database = Database::Ahead(self.on_disk());
-            self.refusal = Some(Refusal::Ahead(self.on_disk()));
+            self.refusal = Some(StopReason::Ahead(self.on_disk()));
         }
     }
 
@@ -341,7 +345,7 @@ impl Applier {
     }
 
     /// Why the server must stop, if it must.
-    pub fn refusal(&self) -> Option<Refusal> {
+    pub fn refusal(&self) -> Option<StopReason> {
         self.refusal
     }
 
@@ -391,13 +395,13 @@ impl Applier {
     }
 
     /// What to take from the snapshot up to `slot`.
-    pub fn take(&self, slot: Slot, last_update: Slot) -> Take {
+    pub fn plan_restore(&self, slot: Slot, last_update: Slot) -> RestorePlan {
         if self.refusal.is_some() || self.position >= Some(slot) || self.may_be_ahead_of(slot) {
-            Take::Nothing
+            RestorePlan::Nothing
         } else if !self.lacks_state && self.on_disk() > Slot::NONE && self.on_disk() >= last_update {
-            Take::Head
+            RestorePlan::Head
         } else {
-            Take::All
+            RestorePlan::All
         }
     }
 
@@ -501,7 +505,7 @@ mod tests {
 
     #[test]
     fn no_snapshot_of_a_peer_replaces_a_disputed_state() {
-        let mut applier = Applier::start(Directory::default(), Opened::default(), || true);
+        let mut applier = Applier::start(StoredTrust::default(), MachineInfo::default(), || true);
         let mut copies = Copies::default();
         copies.set_others([1, 2].map(ServerId).into_iter().collect());
         for (peer, hash, admits) in [(1, 6, false), (2, 7, true)] {

@@ -174,7 +174,7 @@ impl Backlog {
 
 #[cfg(test)]
 mod tests {
-    use spec::internal::apply::{Directory, Opened};
+    use spec::internal::apply::{MachineInfo, StoredTrust};
 
     use super::*;
 
@@ -193,7 +193,7 @@ mod tests {
     #[test]
     fn the_delay_of_a_busy_machine_is_that_of_its_oldest_read() {
         let mut executor =
-            Executor::new(Idle, Applier::start(Directory::default(), Opened::default(), || false));
+            Executor::new(Idle, Applier::start(StoredTrust::default(), MachineInfo::default(), || false));
         let mut backlog = Backlog::default();
         backlog.push_read(Slot::NONE, ReplyTo::Local(0), Payload::default());
         for time in 1..100_i64 {

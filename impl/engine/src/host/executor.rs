@@ -7,7 +7,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 
-use spec::internal::apply::{Answer, Applier, Step, Take};
+use spec::internal::apply::{Answer, Applier, RestorePlan, Step};
 use spec::{History, LocalTime, RequestId, ServerId, SessionId, Slot, Snapshot};
 
 use super::chain::{Chain, Provenance, last_update, marked_version};
@@ -298,13 +298,13 @@ impl<S: StateMachine> Executor<S> {
     }
 
     fn restore(&mut self, mut head: Content, mut state: Option<State>) -> Result<(), NotASnapshot> {
-        let take = self.applier.take(head.slot(), last_update(&head));
-        if take == Take::All {
+        let take = self.applier.plan_restore(head.slot(), last_update(&head));
+        if take == RestorePlan::All {
             self.latest_call.set(Method::Restore);
             state.as_mut().expect("a state that is needed was loaded").move_into(&mut self.machine)?;
         }
         self.outputs.extend(state.map(Output::Obsolete));
-        if take == Take::Nothing {
+        if take == RestorePlan::Nothing {
             return Ok(());
         }
         self.applier.on_snapshot(head.slot(), last_update(&head));

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::io;
 
 use serde::Serialize;
-use spec::internal::{Batch, Run};
+use spec::internal::{Batch, MessageBatch};
 use spec::{Config, Delivery, Durable, Input, LocalTime, Message, Record, ServerId, Slot, Span, Timer};
 
 use super::deeds::{Deed, Deeds};
@@ -254,9 +254,9 @@ impl Recorder {
         self.done.add(group, Deed::Sent(to, message));
     }
 
-    pub(crate) fn sent_run(&mut self, group: u16, to: ServerId, run: &Run<Payload>) {
+    pub(crate) fn sent_run(&mut self, group: u16, to: ServerId, run: &MessageBatch<Payload>) {
         match run {
-            Run::One(message) => self.sent(group, to, message),
+            MessageBatch::One(message) => self.sent(group, to, message),
             _ => run.clone().into_messages().iter().for_each(|message| self.sent(group, to, message)),
         }
     }

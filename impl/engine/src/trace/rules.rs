@@ -1,7 +1,7 @@
 //! The rules under which a trace is replayed: those that the handlers followed in the release that wrote its format.
 //!
-//! The format rises whenever the handlers' behaviour changes. Formats 6 to 9 have the same encoding: 06474b6 wrote 6, e29b85a wrote 7,
-//! and 56a154b wrote 8. So have 10, which f578dc5 wrote, and 11, which 27fee3b wrote.
+//! The format rises whenever the handlers' behaviour changes. Formats 6 to 9 have the same encoding: 0.1.1 wrote 6, 0.1.2 wrote 7,
+//! and 0.1.3 wrote 8. So have 10, which 0.1.4 wrote, and 11, which 0.1.5 wrote.
 
 use serde::{Deserialize, Serialize};
 use spec::{Config, Paxos, Rules, Slot, Span, View};

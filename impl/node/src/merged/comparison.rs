@@ -131,7 +131,7 @@ impl Comparison {
     }
 
     /// Reads the new notes, and writes the next.
-    pub(super) fn tend(
+    pub(super) fn poll(
         &mut self,
         server: &mut dyn Groups,
         inbox: &mut Inbox,

@@ -30,7 +30,7 @@ pub(super) enum Entry {
     Claim { server: ServerId, claims: u64 },
     /// A part of a checkpoint, from the primary.
     Part { upload: UploadId, offset: u64, bytes: Payload, is_last: bool },
-    /// Changes no group's state, and has the result of bytes that are no entry: release 56a154b takes it for that.
+    /// Changes no group's state, and has the result of bytes that are no entry: release 0.1.3 takes it for that.
     Note(Note),
     /// Likewise, from an executor whose state up to this slot is another's. Earlier releases do not count its hash.
     InheritedNote(Note, u64),
@@ -49,7 +49,7 @@ pub(super) struct Note {
     pub(super) hash: Option<(Range, u64)>,
 }
 
-/// A machine's version, and how many updates it had at its start. Only f578dc5 reads the latter.
+/// A machine's version, and how many updates it had at its start. Only 0.1.4 reads the latter.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct Version {
     pub(super) number: u32,

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use leasehold_engine::payload::Payload;
 use leasehold_engine::state_machine::{Frozen, NotASnapshot};
-use spec::internal::apply::{Applier, Directory, Opened, Step, Take};
+use spec::internal::apply::{Applier, MachineInfo, RestorePlan, Step, StoredTrust};
 use spec::internal::slow_reads::SlowReads;
 use spec::merge::{Merge, Turns};
 use spec::{LocalTime, ServerId, Slot};
@@ -70,7 +70,7 @@ impl Executor {
             turns: Turns::new(groups),
             offsets: vec![0; groups.into()],
             applied: 0,
-            applier: Applier::start(Directory::default(), Opened::default(), || false),
+            applier: Applier::start(StoredTrust::default(), MachineInfo::default(), || false),
             end_round: None,
             restored: None,
             batch: None,
@@ -147,7 +147,9 @@ impl Executor {
                 return self.install();
             }
             match self.needed_checkpoint(streams) {
-                Some(it) if self.take(it.position()) != Take::All => self.go_to(it.position().clone()),
+                Some(it) if self.plan_restore(it.position()) != RestorePlan::All => {
+                    self.go_to(it.position().clone());
+                }
                 Some(it) if !self.applier.admits(Slot(it.position().applied)) => return None,
                 Some(checkpoint) => return Some(Call::Restore(checkpoint.clone())),
                 None => self.enter_next(streams)?,
@@ -207,13 +209,14 @@ impl Executor {
         // If the checkpoint is too old as well, this server has yet to learn of the next.
         let helps = |at: &Position| is_retained(streams, &at.offsets) && at.turns.len() == streams.len();
         streams[0].checkpoint.as_ref().filter(|it| {
-            let is_wanted = self.applier.lacks_state() && self.take(it.position()) == Take::All;
+            let is_wanted =
+                self.applier.lacks_state() && self.plan_restore(it.position()) == RestorePlan::All;
             (is_wanted || !is_retained(streams, &self.offsets)) && helps(it.position())
         })
     }
 
-    fn take(&self, checkpoint: &Position) -> Take {
-        self.applier.take(Slot(checkpoint.applied), Slot(checkpoint.applied))
+    fn plan_restore(&self, checkpoint: &Position) -> RestorePlan {
+        self.applier.plan_restore(Slot(checkpoint.applied), Slot(checkpoint.applied))
     }
 
     fn install(&mut self) -> Option<Call> {

@@ -24,7 +24,7 @@ const FORGOTTEN_MAX: u8 = 3;
 const RACE_EVERY: u64 = 8;
 
 #[derive(Clone, Copy, PartialEq, Debug, Default)]
-enum Whom {
+enum Target {
     /// It knows soonest what its group has chosen.
     #[default]
     Leader,
@@ -36,7 +36,7 @@ enum Whom {
 pub(super) struct Executors {
     client: Client,
     /// For each group: who has answered last, and how many batches it has ordered.
-    choices: Arc<Mutex<BTreeMap<u16, (Whom, u64)>>>,
+    choices: Arc<Mutex<BTreeMap<u16, (Target, u64)>>>,
 }
 
 impl Executors {
@@ -50,28 +50,28 @@ impl Executors {
     /// After the timeout: the group that an executor waits for.
     pub(super) async fn ask(&self, group: u16, mut question: Question) -> Result<Reply, Option<u16>> {
         let mut client = self.client.in_group(group);
-        let (mut whom, mut rival) = self.choose(group, &question);
+        let (mut target, mut rival) = self.choose(group, &question);
         let (mut begun, mut waited, mut awaited, mut forgotten) = (None, Duration::ZERO, None, 0);
         loop {
-            let (asked, server, reply) = match race(&client, &encode(&question), whom, rival.take()).await {
+            let (asked, server, reply) = match race(&client, &encode(&question), target, rival.take()).await {
                 Ok(answer) => answer,
                 Err(error) => {
                     let Some(Reason::AnswerTooLong(bytes)) = error.reason() else {
                         // The server that answered last may be gone, and the timeout too short to try another.
-                        self.choices().entry(group).or_default().0 = Whom::Next;
+                        self.choices().entry(group).or_default().0 = Target::Next;
                         return Err(awaited);
                     };
                     return Ok(Reply::TooLong(bytes));
                 }
             };
-            let same = if asked == Whom::Leader { asked } else { Whom::Server(server) };
-            whom = Whom::Next;
+            let same = if asked == Target::Leader { asked } else { Target::Server(server) };
+            target = Target::Next;
             match (reply, &question) {
-                (Some(Reply::Awaits(group)), _) => (awaited, whom) = (Some(group), same),
+                (Some(Reply::Awaits(group)), _) => (awaited, target) = (Some(group), same),
                 (Some(Reply::Forgotten), _) if forgotten < FORGOTTEN_MAX => forgotten += 1,
                 // That server is of the release before this question.
                 (None, Question::ReadOnce { round, query, .. }) => {
-                    (question, whom) = (Question::Read { round: *round, query: query.clone() }, same);
+                    (question, target) = (Question::Read { round: *round, query: query.clone() }, same);
                 }
                 (Some(Reply::NoExecutor) | None, _) => {}
                 (Some(reply), _) => {
@@ -86,28 +86,28 @@ impl Executors {
                 client.time_after(pause).await;
                 waited = earliest;
             }
-            whom = if waited < PATIENCE { whom } else { Whom::Next };
+            target = if waited < PATIENCE { target } else { Target::Next };
             client = client.with_timeout(self.client.timeout().checked_sub(waited).ok_or(awaited)?);
         }
     }
 
     /// Whom to ask first, and whom beside it.
-    fn choose(&self, group: u16, question: &Question) -> (Whom, Option<Whom>) {
+    fn choose(&self, group: u16, question: &Question) -> (Target, Option<Target>) {
         let mut choices = self.choices();
-        let (whom, batches) = choices.entry(group).or_default();
+        let (target, batches) = choices.entry(group).or_default();
         if !matches!(question, Question::Results { skip: 0, .. }) {
-            return (*whom, None);
+            return (*target, None);
         }
         *batches += 1;
         let rival = match *batches % RACE_EVERY {
-            0 => Some(Whom::Next),
-            1 if *whom != Whom::Leader => Some(Whom::Leader),
+            0 => Some(Target::Next),
+            1 if *target != Target::Leader => Some(Target::Leader),
             _ => None,
         };
-        (*whom, rival)
+        (*target, rival)
     }
 
-    fn choices(&self) -> MutexGuard<'_, BTreeMap<u16, (Whom, u64)>> {
+    fn choices(&self) -> MutexGuard<'_, BTreeMap<u16, (Target, u64)>> {
         self.choices.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -116,18 +116,18 @@ impl Executors {
 async fn race(
     client: &Client,
     question: &[u8],
-    whom: Whom,
-    rival: Option<Whom>,
-) -> Result<(Whom, SocketAddr, Option<Reply>), ClientError> {
-    let send = |whom| match whom {
-        Whom::Leader => (whom, client.read_stale(question, None)),
-        Whom::Server(server) => (whom, client.read_stale_aside(question, Some(server))),
-        Whom::Next => (whom, client.read_stale_aside(question, None)),
+    target: Target,
+    rival: Option<Target>,
+) -> Result<(Target, SocketAddr, Option<Reply>), ClientError> {
+    let send = |target| match target {
+        Target::Leader => (target, client.read_stale(question, None)),
+        Target::Server(server) => (target, client.read_stale_aside(question, Some(server))),
+        Target::Next => (target, client.read_stale_aside(question, None)),
     };
-    let (mut first, mut second) = (send(whom), rival.map(send));
+    let (mut first, mut second) = (send(target), rival.map(send));
     poll_fn(|context| {
-        let mut poll = |(whom, asked): &mut (Whom, Pending<Stale>)| {
-            Pin::new(asked).poll(context).map_ok(|answer| (*whom, answer.server, decode(&answer.value)))
+        let mut poll = |(target, asked): &mut (Target, Pending<Stale>)| {
+            Pin::new(asked).poll(context).map_ok(|answer| (*target, answer.server, decode(&answer.value)))
         };
         if let ended @ Poll::Ready(_) = poll(&mut first) {
             return ended;

@@ -56,7 +56,7 @@ impl Held {
     }
 
     /// Takes new questions, and returns the replies that are ready or due.
-    pub(super) fn tend(
+    pub(super) fn poll(
         &mut self,
         new: Vec<(Asker, Payload)>,
         shared: &mut Shared,

@@ -18,7 +18,7 @@ pub use super::loan::Loan;
 ///
 /// # Errors
 /// If the machine has rejected a checkpoint, or its results differ from the other executors'.
-pub fn tend(
+pub fn poll(
     layer: &mut Layer<impl StateMachine>,
     server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
     spawn: Spawn<'_>,

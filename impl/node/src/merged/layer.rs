@@ -176,11 +176,11 @@ impl<M: StateMachine> Layer<M> {
             .fold(self.tick_at, LocalTime::min)
     }
 
-    /// As [`Held::tend`].
+    /// As [`Held::poll`].
     pub(super) fn answer(&mut self, new: Vec<(Asker, Payload)>, now: LocalTime) -> Vec<(Asker, Reply)> {
         let shared = &mut *lock(&self.shared);
         shared.executor.iter_mut().for_each(|it| it.set_time(now));
-        self.held.tend(new, shared, now)
+        self.held.poll(new, shared, now)
     }
 
     /// All that needs no machine.
@@ -207,7 +207,7 @@ impl<M: StateMachine> Layer<M> {
             wanted: self.checkpoints.unconfirmed(),
             is_tick,
         };
-        let compared = self.comparison.tend(server, inbox, moment, &mut self.alarms);
+        let compared = self.comparison.poll(server, inbox, moment, &mut self.alarms);
         let Some(executor) = executor else { return Ok(()) };
         executor.applier.on_compared(&self.comparison.copies);
         if let Err((halt, _)) = compared {
@@ -216,7 +216,7 @@ impl<M: StateMachine> Layer<M> {
         server.store_trust(executor.applier.trust())?;
         compared.map_err(|(_, diverged)| diverged)?;
         check_applier(&executor.applier)?;
-        self.start.get_or_insert_default().tend(server, &streams[0], executor, now);
+        self.start.get_or_insert_default().poll(server, &streams[0], executor, now);
         self.checkpoints.is_wanted = inbox.wants_checkpoint && streams[0].checkpoint.is_none();
         executor.follow_up(spawn)?;
         self.alarms.extend(self.watch.of_machine(executor, now));
@@ -226,7 +226,7 @@ impl<M: StateMachine> Layer<M> {
         let is_here = self.machine.is_some();
         self.has_work = is_here && executor.prepare_call(streams);
         self.act_as_primary(server, &streams[0], executor, spawn, now);
-        self.local.tend(server, executor, self.is_member, now);
+        self.local.poll(server, executor, self.is_member, now);
         self.has_work = is_here && executor.prepare_call(streams);
         self.progress.report(server, streams, executor);
         executor.note_backlog(streams, now);
@@ -275,7 +275,7 @@ impl<M: StateMachine> Layer<M> {
             self.watchdog.resign(server, first);
         }
         let is_fit = self.is_member && !is_stuck && (self.progress.keeps_up() || is_at_work);
-        let claim = self.election.tend(server, first, is_fit, is_at_work || !self.has_primary, now);
+        let claim = self.election.poll(server, first, is_fit, is_at_work || !self.has_primary, now);
         if let Err(error) = self.checkpoints.advance(server, &executor.applier.trust(), spawn, now) {
             self.alarms
                 .push(format!("no checkpoint was taken, so the groups keep their updates and grow: {error}"));
@@ -288,6 +288,6 @@ impl<M: StateMachine> Layer<M> {
         if let Some(claim) = claim.filter(|_| self.progress.keeps_up()) {
             self.checkpoints.begin_if_due((self.me, claim), executor, first);
         }
-        self.time.tend(claim.map(|_| self.me), executor, &mut self.local, now);
+        self.time.poll(claim.map(|_| self.me), executor, &mut self.local, now);
     }
 }

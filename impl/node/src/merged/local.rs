@@ -105,7 +105,7 @@ impl Local {
         reads.chain(self.batch.as_ref().map(|it| &it.relay)).filter_map(Relay::due).min()
     }
 
-    pub(super) fn tend(
+    pub(super) fn poll(
         &mut self,
         server: &mut dyn Groups,
         executor: &mut Executor,

@@ -44,7 +44,7 @@ impl Election {
 
     /// Returns this executor's claim, if it is the primary. It makes one only if it `is_fit`, and without updates only if
     /// the primary `is_in_doubt`.
-    pub(super) fn tend(
+    pub(super) fn poll(
         &mut self,
         server: &mut dyn Groups,
         first: &Stream,
@@ -113,7 +113,7 @@ pub(super) struct Timekeeper {
 
 impl Timekeeper {
     /// `primary` is this server, if it is that.
-    pub(super) fn tend(
+    pub(super) fn poll(
         &mut self,
         primary: Option<ServerId>,
         executor: &mut Executor,

@@ -8,7 +8,7 @@ use leasehold_engine::server::{Server, Stopped};
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::storage::Storage;
 use leasehold_transport::Network;
-use spec::internal::apply::{Directory, Trust};
+use spec::internal::apply::{StoredTrust, Trust};
 use spec::internal::handover::Doubt;
 use spec::internal::slow_reads::SlowReads;
 use spec::{LocalTime, Role, ServerId, ServerSet, Slot};
@@ -42,8 +42,8 @@ pub trait Groups {
         false
     }
     /// What the data directory says of the executor's state machine.
-    fn directory(&mut self) -> Directory {
-        Directory::default()
+    fn directory(&mut self) -> StoredTrust {
+        StoredTrust::default()
     }
     /// Stores a change of that.
     fn store_trust(&mut self, _trust: Trust) -> Result<(), Stopped> {
@@ -88,7 +88,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Groups for Server<C, D, 
         internal::is_able(self, peer)
     }
 
-    fn directory(&mut self) -> Directory {
+    fn directory(&mut self) -> StoredTrust {
         internal::merged_directory(self)
     }
 

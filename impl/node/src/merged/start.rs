@@ -21,7 +21,7 @@ pub(super) struct Start {
 
 impl Start {
     /// Asks where the log ends, and then for a checkpoint if the machine needs one and there is none.
-    pub(super) fn tend(
+    pub(super) fn poll(
         &mut self,
         server: &mut dyn Groups,
         first: &Stream,

@@ -30,7 +30,7 @@ impl Merging {
     }
 
     /// Returns alarms.
-    pub(super) fn tend(&mut self, server: &mut NodeServer) -> Result<Vec<String>, Stopped> {
+    pub(super) fn poll(&mut self, server: &mut NodeServer) -> Result<Vec<String>, Stopped> {
         let mut spawn = |job: Job| {
             let waker = self.waker.clone();
             // If there is no thread the job is dropped, which the layer notices.
@@ -39,7 +39,7 @@ impl Merging {
                 waker.wake();
             });
         };
-        internal::tend(&mut self.layer, server, &mut spawn)?;
+        internal::poll(&mut self.layer, server, &mut spawn)?;
         Ok(self.layer.take_alarms())
     }
 

@@ -149,7 +149,7 @@ impl ServerThread {
             let alarms = self.keeper.as_mut().map(|keeper| keeper.tend(&mut self.server));
             self.raise(alarms.unwrap_or_default());
         }
-        self.tend_merging()?;
+        self.poll_merging()?;
         internal::wait(&mut self.server, self.wakeups.wake_overdue())?;
         self.take_requests()?;
         if self.merging.is_none() {
@@ -157,11 +157,11 @@ impl ServerThread {
         }
         // The groups' machines are then our own, and the user's is behind them.
         internal::step_at_once(&mut self.server)?;
-        self.tend_merging()
+        self.poll_merging()
     }
 
-    fn tend_merging(&mut self) -> Result<(), End> {
-        let alarms = self.merging.as_mut().map(|merging| merging.tend(&mut self.server)).transpose()?;
+    fn poll_merging(&mut self) -> Result<(), End> {
+        let alarms = self.merging.as_mut().map(|merging| merging.poll(&mut self.server)).transpose()?;
         self.raise(alarms.unwrap_or_default());
         Ok(())
     }

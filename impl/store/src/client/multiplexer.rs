@@ -39,7 +39,7 @@ const DIRECTORY: u64 = MEMBERS - (1 << u16::BITS);
 pub(super) struct Order {
     pub(super) group: u16,
     pub(super) operation: Operation,
-    pub(super) whom: Whom,
+    pub(super) target: Target,
     pub(super) timeout: Duration,
     /// Whether the timeout begins anew while long answers arrive.
     pub(super) is_patient: bool,
@@ -56,7 +56,7 @@ pub(super) enum Ordered {
 
 /// Which server is asked first.
 #[derive(Clone, Debug)]
-pub(super) enum Whom {
+pub(super) enum Target {
     /// The last server used.
     Any,
     /// Likewise, for a router's request. It is withdrawn if its group is silent, and turns out not to have its keys.
@@ -343,18 +343,18 @@ impl<N: Network> Multiplexer<N> {
     }
 
     fn begin(&mut self, place: usize, order: Order, deadline: LocalTime) {
-        let Order { operation, whom, timeout, is_patient, done, .. } = order;
+        let Order { operation, target, timeout, is_patient, done, .. } = order;
         let now = self.link.now();
         let Lane { session, current, .. } = &mut self.lanes[place];
-        let routed = matches!(whom, Whom::Owner).then(|| operation.clone());
-        let returns_to = matches!(whom, Whom::Aside(_)).then(|| session.target());
-        match whom {
-            Whom::Any | Whom::Owner => {}
-            Whom::Server(server) => {
+        let routed = matches!(target, Target::Owner).then(|| operation.clone());
+        let returns_to = matches!(target, Target::Aside(_)).then(|| session.target());
+        match target {
+            Target::Any | Target::Owner => {}
+            Target::Server(server) => {
                 self.link.address_of(&server).into_iter().for_each(|address| session.prefer(address));
             }
-            Whom::Aside(Some(server)) => session.prefer(server),
-            Whom::Next | Whom::Aside(None) => session.rotate(now),
+            Target::Aside(Some(server)) => session.prefer(server),
+            Target::Next | Target::Aside(None) => session.rotate(now),
         }
         session.begin(operation, now);
         *current = Some(Current { routed, returns_to, done, timeout, is_patient, deadline });

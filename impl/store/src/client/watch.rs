@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use spec::Slot;
 
-use super::multiplexer::Whom;
+use super::multiplexer::Target;
 use super::{Client, ClientError, Completion, Event, Operation, Outcome, Pending, refused};
 
 /// Polling interval while there are no new events.
@@ -74,9 +74,9 @@ impl Watch {
     }
 
     fn ask(&mut self) -> Result<(), ClientError> {
-        let whom = if self.idle < IDLE_ANSWERS_MAX { Whom::Any } else { Whom::Next };
+        let target = if self.idle < IDLE_ANSWERS_MAX { Target::Any } else { Target::Next };
         let asked =
-            fetch(self.client.clone(), whom, self.next, std::mem::replace(&mut self.ahead, ONE_REQUEST));
+            fetch(self.client.clone(), target, self.next, std::mem::replace(&mut self.ahead, ONE_REQUEST));
         (self.events, self.ahead) = Pending::begin(asked).wait()?;
         let is_idle = self.events.is_empty() && self.idle < IDLE_ANSWERS_MAX;
         self.idle = if is_idle { self.idle + 1 } else { 0 };
@@ -87,13 +87,13 @@ impl Watch {
 /// The consecutive events from `next` on that a server has, and how to ask for those after them.
 pub(super) async fn fetch(
     client: Client,
-    whom: Whom,
+    target: Target,
     next: Slot,
     (requests, stride): Ahead,
 ) -> Result<(VecDeque<Event>, Ahead), ClientError> {
-    let asked = since(&client, whom, next);
+    let asked = since(&client, target, next);
     let later = (1..requests).map(|place| Slot(next.0.saturating_add((place * stride) as u64)));
-    let later: Vec<_> = later.map(|first| since(&client, Whom::Any, first)).collect();
+    let later: Vec<_> = later.map(|first| since(&client, Target::Any, first)).collect();
     let events = asked.await?.map_err(|first| ClientError::Compacted { asked: next, first })?;
     let (ahead, mut all) = (ahead(&events), gapless(next, events));
     for asked in later {
@@ -107,8 +107,8 @@ pub(super) async fn fetch(
 }
 
 /// Asks for the events from `first` on. The inner error is the slot at which the log begins.
-fn since(client: &Client, whom: Whom, first: Slot) -> Pending<Result<Vec<Event>, Slot>> {
-    client.begin_at(whom, Operation::Since(first), |Completion { outcome, .. }| match outcome {
+fn since(client: &Client, target: Target, first: Slot) -> Pending<Result<Vec<Event>, Slot>> {
+    client.begin_at(target, Operation::Since(first), |Completion { outcome, .. }| match outcome {
         Outcome::Since(events) => Ok(Ok(events)),
         Outcome::Compacted(first) => Ok(Err(first)),
         other => Err(refused(&other)),

@@ -28,7 +28,7 @@ pub(crate) enum Query<'a> {
     Effects { first: Slot, offset: usize },
     /// Asks for the next records with a prefix.
     Page { prefix: &'a [u8], after: Option<&'a [u8]> },
-    /// Asks for the keys with which the next pages would end now. Releases up to 56a154b lack this and the next.
+    /// Asks for the keys with which the next pages would end now. Releases up to 0.1.3 lack this and the next.
     Bounds { prefix: &'a [u8], after: Option<&'a [u8]> },
     /// Like `Page`, up to one of those keys.
     Range { prefix: &'a [u8], after: Option<&'a [u8]>, last: Option<&'a [u8]> },

@@ -77,7 +77,7 @@ impl<'a> Control<'a> {
 
 /// Appends a control frame, and returns the place of its [`Acknowledge`], which is `Never` so far.
 ///
-/// Releases up to 56a154b drop a datagram that has a frame of an unknown kind. So unless the peer is known to pace, the frame
+/// Releases up to 0.1.3 drop a datagram that has a frame of an unknown kind. So unless the peer is known to pace, the frame
 /// `is_wrapped`: it is the last piece of a message whose first piece never comes, which they keep and ignore.
 pub(crate) fn push_control(
     datagram: &mut Vec<u8>,

@@ -27,7 +27,7 @@ const LOST_MAX: usize = 256;
 
 /// What a datagram carries.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Cargo {
+pub(super) enum Contents {
     /// Only messages that are not sent again. Nobody waits for its acknowledgement.
     Urgent,
     Parts(Parts),
@@ -39,7 +39,7 @@ pub(super) enum Cargo {
 struct Sent {
     at: Duration,
     bytes: usize,
-    cargo: Cargo,
+    contents: Contents,
     window: usize,
     /// Whether enough was in flight to fill a queue. If not, its round trip is the path's own.
     was_loaded: bool,
@@ -181,13 +181,13 @@ impl Recovery {
     }
 
     /// Notes the next datagram, and returns when it should be acknowledged: a few times in each window, if that is in use.
-    pub(super) fn on_sent(&mut self, cargo: Cargo, bytes: usize, now: Duration) -> Acknowledge {
+    pub(super) fn on_sent(&mut self, contents: Contents, bytes: usize, now: Duration) -> Acknowledge {
         let window = self.congestion.window();
-        if !matches!(cargo, Cargo::Urgent) {
+        if !matches!(contents, Contents::Urgent) {
             if self.is_idle() {
                 self.awaited_since = now;
             }
-            if self.is_idle() || !matches!(cargo, Cargo::Probe) {
+            if self.is_idle() || !matches!(contents, Contents::Probe) {
                 self.asked_at = now;
             }
             self.sent_at = now;
@@ -197,10 +197,10 @@ impl Recovery {
             self.congestion.spend(bytes);
         }
         let was_loaded = 2 * self.flight_bytes >= window.min(self.congestion.initial_window());
-        self.sent.push_back(Some(Sent { at: now, bytes, cargo, window, was_loaded }));
-        match cargo {
-            Cargo::Urgent => Acknowledge::Sometime,
-            Cargo::Parts(_)
+        self.sent.push_back(Some(Sent { at: now, bytes, contents, window, was_loaded }));
+        match contents {
+            Contents::Urgent => Acknowledge::Sometime,
+            Contents::Parts(_)
                 if self.has_room() && (2 * self.flight_bytes < window || 8 * self.unasked_bytes < window) =>
             {
                 Acknowledge::Soon
@@ -227,7 +227,7 @@ impl Recovery {
                 }
                 let number = self.first + place as u64;
                 if (self.reduced_before..self.limited_before).contains(&number)
-                    && matches!(sent.cargo, Cargo::Parts(_))
+                    && matches!(sent.contents, Contents::Parts(_))
                 {
                     growth += sent.bytes;
                 }
@@ -264,7 +264,7 @@ impl Recovery {
     fn on_arrived(&mut self, sent: &Sent, queue: &mut Queue, now: Duration) {
         self.land(sent);
         self.mtu.on_arrived(sent.bytes);
-        let Cargo::Parts(parts) = sent.cargo else { return };
+        let Contents::Parts(parts) = sent.contents else { return };
         self.progress_at = Some(now);
         let until = |bytes| {
             now + self.round_trip.probe_timeout() + 2 * self.congestion.time_for(bytes, &self.round_trip)
@@ -273,7 +273,7 @@ impl Recovery {
     }
 
     fn land(&mut self, sent: &Sent) {
-        if !matches!(sent.cargo, Cargo::Urgent) {
+        if !matches!(sent.contents, Contents::Urgent) {
             self.flight_bytes -= sent.bytes;
         }
     }
@@ -295,13 +295,13 @@ impl Recovery {
             let (number, next) = (self.first, self.next());
             let Some(sent) = self.pop() else { continue };
             self.land(&sent);
-            if matches!(sent.cargo, Cargo::SizeProbe) {
+            if matches!(sent.contents, Contents::SizeProbe) {
                 self.mtu.on_probe_lost(now);
                 continue;
             }
             self.mtu.on_lost(sent.bytes, number, next);
             self.lossless_from = next + LOSSLESS_AFTER;
-            let Cargo::Parts(parts) = sent.cargo else { continue };
+            let Contents::Parts(parts) = sent.contents else { continue };
             parts.into_iter().flatten().for_each(|part| queue.on_lost(part));
             if number >= self.reduced_before {
                 self.reduced_before = next;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::cookie::{self, COOKIE_TERM};
 use super::credentials::{CLAIM_BYTES, Claim, Owner};
 use super::keys::{PublicKey, Secret};
-use super::noise::{self, HASH_BYTES, Hands, MAC_BYTES};
+use super::noise::{self, HASH_BYTES, HandshakeInputs, MAC_BYTES};
 use super::packet::{
     self, CODE_AT, COOKIE, COOKIE_BYTES, COOKIE_CODE_AT, INITIATION, INITIATION_BYTES, RESPONSE,
     RESPONSE_BYTES,
@@ -90,14 +90,14 @@ impl<N: Network> Secure<N> {
         let keys: Vec<_> = keys_at(&self.credentials.servers, to).collect();
         let ((server, key), secret) =
             (keys[pair % keys.len()], self.credentials.secrets[pair / keys.len()].clone());
-        let hands = Hands {
+        let inputs = HandshakeInputs {
             cluster: self.cluster,
             own: &self.credentials.key.0,
             other: &key.0,
             secret: &secret.0,
             random: self.entropy.bytes(),
         };
-        let mut handshake = hands.begin(true).ok()?;
+        let mut handshake = inputs.begin(true).ok()?;
         let index = self.entropy.number();
         let mut initiation = [0; INITIATION_BYTES];
         initiation[..4].copy_from_slice(&packet::head(INITIATION));
@@ -163,14 +163,14 @@ impl<N: Network> Secure<N> {
         let Some((owner, other)) = self.credentials.owner_of(packet::number8(message, 8)) else {
             return Err(self.refuse(message, from, now, Some(&secret), Refusal::UnknownKey));
         };
-        let hands = Hands {
+        let inputs = HandshakeInputs {
             cluster: self.cluster,
             own: &self.credentials.key.0,
             other: &other.0,
             secret: &secret.0,
             random: self.entropy.bytes(),
         };
-        let mut handshake = hands.begin(false).map_err(|_| DropReason::NotAuthentic)?;
+        let mut handshake = inputs.begin(false).map_err(|_| DropReason::NotAuthentic)?;
         let mut claim = [0; CLAIM_BYTES];
         let opened = handshake.read_message(&message[24..CODE_AT], &mut claim);
         if opened != Ok(CLAIM_BYTES) {

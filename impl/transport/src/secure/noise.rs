@@ -17,7 +17,7 @@ pub(super) const TAG_BYTES: usize = 16;
 pub(super) const EPHEMERAL_BYTES: usize = 32;
 
 /// The inputs to a handshake.
-pub(super) struct Hands<'a> {
+pub(super) struct HandshakeInputs<'a> {
     pub(super) cluster: u64,
     /// The local private key.
     pub(super) own: &'a [u8; KEY_BYTES],
@@ -28,7 +28,7 @@ pub(super) struct Hands<'a> {
     pub(super) random: [u8; KEY_BYTES],
 }
 
-impl Hands<'_> {
+impl HandshakeInputs<'_> {
     /// Builds the initial handshake state.
     pub(super) fn begin(&self, initiator: bool) -> Result<HandshakeState, snow::Error> {
         let prologue = [&PROLOGUE[..], &self.cluster.to_le_bytes()].concat();

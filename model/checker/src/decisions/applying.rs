@@ -7,7 +7,9 @@
 use std::fmt::{self, Display, Formatter};
 
 use spec::Slot;
-use spec::internal::apply::{Answer, Applier, Directory, MadeBy, Opened, Step, Take, Trim, Trust};
+use spec::internal::apply::{
+    Answer, Applier, MachineInfo, MadeBy, RestorePlan, Step, StoredTrust, Trim, Trust,
+};
 use spec::internal::copies::Halt;
 
 use super::exhaust::explore;
@@ -181,18 +183,18 @@ impl State {
         require(is_right || slot == 0 || slot > self.chosen || self.is_exposed || self.is_bound)?;
         let own = self.snapshot.map_or(Slot::NONE, |it| Slot(it.content.slot));
         let is_new = self.is_new && !variant.is(LEFTOVER_ADOPTED);
-        let directory = Directory {
+        let directory = StoredTrust {
             trust: self.trust,
             is_new,
             snapshot: own,
             random: u64::from(self.starts) << u32::BITS,
             made_by: self.made_by,
-            ..Directory::default()
+            ..StoredTrust::default()
         };
         let applied = (self.keeps != Keeps::Memory).then_some(Slot(slot));
         let mut applier = Applier::start(
             directory,
-            Opened { applied, origin: self.origin.filter(|_| !variant.is(ORIGIN_IGNORED)), version: 0 },
+            MachineInfo { applied, origin: self.origin.filter(|_| !variant.is(ORIGIN_IGNORED)), version: 0 },
             || true,
         );
         if !self.is_merged || variant.is(EMPTY_IS_ROUND_ZERO) {
@@ -205,10 +207,10 @@ impl State {
 
     fn restore(&mut self, Snapshot { content, last_update }: Snapshot) -> Option<()> {
         let Process { applier, kept, .. } = self.process.as_mut()?;
-        match applier.take(Slot(content.slot), Slot(last_update)) {
-            Take::All => self.content = content,
-            Take::Head => {}
-            Take::Nothing => return Some(()),
+        match applier.plan_restore(Slot(content.slot), Slot(last_update)) {
+            RestorePlan::All => self.content = content,
+            RestorePlan::Head => {}
+            RestorePlan::Nothing => return Some(()),
         }
         applier.on_snapshot(Slot(content.slot), Slot(last_update));
         *kept = Some(Slot(content.slot));
@@ -366,7 +368,11 @@ impl World for State {
             Action::Fetch(slot) => self.fetch(slot)?,
             Action::FetchUnreadable => {
                 let (applier, slot) = (self.process.take()?.applier, Slot(self.chosen));
-                require(!self.is_merged && slot > Slot::NONE && applier.take(slot, slot) == Take::All)?;
+                require(
+                    !self.is_merged
+                        && slot > Slot::NONE
+                        && applier.plan_restore(slot, slot) == RestorePlan::All,
+                )?;
                 self.has_unreadable = applier.has_passed(slot) || variant.is(STORED_BEFORE_ACCEPTED);
             }
             Action::Checkpoint => self.checkpoint = require(self.is_merged).map(|()| self.chosen)?,

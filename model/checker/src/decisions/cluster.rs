@@ -24,7 +24,7 @@ mod surroundings;
 
 use spec::ServerId;
 
-use super::world::{Decision, Explored, Mistake, Run, Task, Variant};
+use super::world::{Decision, Mistake, Run, SearchResult, Task, Variant};
 use crate::step::calls::guarded_in;
 use clients::Clients;
 pub(super) use identity::{FENCING, LINEAGE};
@@ -99,16 +99,16 @@ const REPORT_EVERY: i64 = 2 * TERM;
 /// The number of the read whose query is slow.
 const SLOW_READ: u64 = 1;
 
-fn sample(task: Task<'_>, runs: usize, probes: &[&'static str], run: fn(&mut Cluster)) -> Explored {
+fn sample(task: Task<'_>, runs: usize, probes: &[&'static str], run: fn(&mut Cluster)) -> SearchResult {
     let mut unreached = probes.to_vec();
-    let after = |sampled: usize| Explored {
+    let after = |sampled: usize| SearchResult {
         sampled,
         samples: "runs with wrong, hung, rolled-back or foreign servers",
-        ..Explored::default()
+        ..SearchResult::default()
     };
     for seed in 0..runs {
         if let Some(reason) = task.must_end(0) {
-            return Explored { incomplete: Some(reason), ..after(seed) };
+            return SearchResult { incomplete: Some(reason), ..after(seed) };
         }
         let mut cluster = Cluster::new(seed as u64, task.variant());
         if let Err(panic) = guarded_in("a sampled run of spec/src/integrity", || run(&mut cluster)) {
@@ -118,10 +118,10 @@ fn sample(task: Task<'_>, runs: usize, probes: &[&'static str], run: fn(&mut Clu
         unreached.retain(|probe| !oracle.reached.contains(probe));
         if let Some((fault, steps)) = oracle.violation {
             let run = Some(Run { setting: format!("Sampled run {seed}. {setting}"), steps, fault });
-            return Explored { run, ..after(seed + 1) };
+            return SearchResult { run, ..after(seed + 1) };
         }
     }
-    Explored { unreached, ..after(runs) }
+    SearchResult { unreached, ..after(runs) }
 }
 
 struct Cluster {

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use stateright::{Checker, Model, Property};
 
-use super::world::{Explored, Run, Task, Variant, World};
+use super::world::{Run, SearchResult, Task, Variant, World};
 use crate::search::reference::{BYTES_PER_STATE, watch};
 use crate::state::intern::{Wide, deep_size, wide_hash};
 use crate::step::calls::guarded_in;
@@ -16,7 +16,7 @@ const CLAIM: &str = "the claim";
 const PART: &str = "a model of spec/src/integrity";
 
 /// Explores every state of a world, unless a limit ends the search.
-pub(super) fn explore<W: World>(task: Task<'_>) -> Explored {
+pub(super) fn explore<W: World>(task: Task<'_>) -> SearchResult {
     let initial = || W::initial(task.variant()).into_iter().map(|it| State::of(it, task.variant())).collect();
     search(task, &initial, &W::PROBES.iter().map(|&(name, _)| name).collect::<Vec<_>>())
 }
@@ -124,16 +124,16 @@ impl Model for System {
     }
 }
 
-fn search(task: Task<'_>, initial: &dyn Fn() -> Vec<State>, probes: &[&'static str]) -> Explored {
+fn search(task: Task<'_>, initial: &dyn Fn() -> Vec<State>, probes: &[&'static str]) -> SearchResult {
     if let Some(reason) = task.must_end(BYTES_PER_STATE) {
-        return Explored { incomplete: Some(reason), ..Explored::default() };
+        return SearchResult { incomplete: Some(reason), ..SearchResult::default() };
     }
     let initial = match guarded_in(PART, initial) {
         Ok(initial) => initial,
         Err(panic) => {
             let run =
                 Run { setting: "The model begins.".into(), steps: Vec::new(), fault: Run::fault_of(&panic) };
-            return Explored { run: Some(run), ..Explored::default() };
+            return SearchResult { run: Some(run), ..SearchResult::default() };
         }
     };
     let system = System {
@@ -166,5 +166,11 @@ fn search(task: Task<'_>, initial: &dyn Fn() -> Vec<State>, probes: &[&'static s
         .filter(|(at, _)| is_whole && reached >> at & 1 == 0)
         .map(|(_, &name)| name)
         .collect();
-    Explored { states: checker.unique_state_count(), run, unreached, incomplete, ..Explored::default() }
+    SearchResult {
+        states: checker.unique_state_count(),
+        run,
+        unreached,
+        incomplete,
+        ..SearchResult::default()
+    }
 }

@@ -4,7 +4,7 @@
 use std::fmt::{self, Display, Formatter};
 
 use spec::Slot;
-use spec::internal::apply::{Applier, Directory, Opened, Step, Trust};
+use spec::internal::apply::{Applier, MachineInfo, Step, StoredTrust, Trust};
 use spec::internal::copies::Basis;
 
 use super::exhaust::explore;
@@ -60,8 +60,8 @@ enum Action {
 }
 
 fn start(trust: Trust, on_disk: usize, version: u32) -> Applier {
-    let opened = Opened { applied: Some(Slot(on_disk as u64)), origin: None, version };
-    Applier::start(Directory { trust, ..Directory::default() }, opened, || true)
+    let opened = MachineInfo { applied: Some(Slot(on_disk as u64)), origin: None, version };
+    Applier::start(StoredTrust { trust, ..StoredTrust::default() }, opened, || true)
 }
 
 impl State {

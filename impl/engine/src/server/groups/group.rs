@@ -1,7 +1,7 @@
 //! One Paxos group at a server: its replica, its timers, its state machine, and its snapshots.
 
 use litemap::LiteMap;
-use spec::internal::Run;
+use spec::internal::MessageBatch;
 use spec::internal::apply::MadeBy;
 use spec::{
     Command, Durable, Incarnation, LocalTime, Message, Record, Role, ServerId, ServerSet, Slot, Snapshot,
@@ -35,7 +35,7 @@ const DROPPED_BYTES_MAX: usize = 4 << 20;
 pub(crate) struct Batches {
     pub(crate) commands: Vec<Command<Payload>>,
     pub(crate) reads: Option<std::ops::Range<spec::ReadId>>,
-    pub(crate) run: Option<((ServerId, Incarnation), Run<Payload>)>,
+    pub(crate) run: Option<((ServerId, Incarnation), MessageBatch<Payload>)>,
 }
 
 /// A group's components, each with its own state.

@@ -1,7 +1,7 @@
 //! Starts a group from its snapshot and records: after a crash, after a stop, or for the first time.
 
 use leasehold_transport::Network;
-use spec::internal::apply::{Directory, MadeBy, Take};
+use spec::internal::apply::{MadeBy, RestorePlan, StoredTrust};
 use spec::internal::checkpoint::begin_recovery;
 use spec::{Config, Effects, Input, LocalTime, Membership, Record, ServerSet, Slot, View};
 
@@ -80,14 +80,14 @@ impl<S: StateMachine> GroupStart<'_, S> {
             _ => MadeBy::Recover,
         };
         let (committed, owner) = (durable.history.committed(), owner(setup.cluster, setup.server, Some(id)));
-        let directory = Directory { trust, is_new, snapshot: base, committed, made_by, owner, random };
+        let directory = StoredTrust { trust, is_new, snapshot: base, committed, made_by, owner, random };
         let applier = start_applier(directory, &machine);
         let alarm = trust.dispute().and_then(|it| dispute_alarm(ServerSet::EMPTY, it.with));
         alarms.extend(alarm.map(|it| format!("group {id}: {it}")));
         // Before the machine applies anything. If the disk fails, the first step tries again and says so.
         let _ = io.store_trust(Some(id), applier.trust());
         let load = |snapshot: Verified| {
-            let is_needed = applier.take(base, last_update(&snapshot.head)) == Take::All;
+            let is_needed = applier.plan_restore(base, last_update(&snapshot.head)) == RestorePlan::All;
             let state = is_needed.then(|| snapshot.load(machine.loader()));
             state.transpose().map(|state| (snapshot.head, state))
         };

@@ -3,7 +3,7 @@
 
 use leasehold_transport::Network;
 use spec::Slot;
-use spec::internal::apply::{Directory, Trust};
+use spec::internal::apply::{StoredTrust, Trust};
 use spec::internal::handover::Doubt;
 use spec::internal::slow_reads::SlowReads;
 
@@ -108,12 +108,12 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     }
 
     /// What the data directory says of the state machine behind merged groups.
-    pub(crate) fn merged_directory(&mut self) -> Directory {
+    pub(crate) fn merged_directory(&mut self) -> StoredTrust {
         let (trust, random) = (self.core.io.trusts.get(None), self.core.io.rng().next_u64());
         let is_new = self.core.groups.hosted().all(|group| group.began_new.is_some());
         let made_by = self.core.groups.first().and_then(|group| group.began_new).unwrap_or_default();
         let owner = owner(self.core.setup.cluster, self.core.setup.server, None);
-        Directory { trust, is_new, made_by, owner, random, ..Directory::default() }
+        StoredTrust { trust, is_new, made_by, owner, random, ..StoredTrust::default() }
     }
 
     pub(crate) fn share_merged_news(&mut self, doubt: Option<Doubt>, slow_read: Option<u64>) -> SlowReads {

@@ -106,7 +106,7 @@ impl<S: StateMachine> Roster<'_, S> {
 }
 
 /// A group's members by the directory of a server that is none of them.
-pub(crate) fn hearsay(
+pub(crate) fn cached_members(
     directory: &Directory,
     group: u16,
     server: ServerId,

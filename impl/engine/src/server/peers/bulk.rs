@@ -17,7 +17,7 @@ use crate::storage::Storage;
 const PATIENCE_TIMEOUTS: i64 = 4;
 
 /// Keeps a question for chosen values until [`send`]. Returns false if the answer has no values, and the handlers should get it now.
-pub(crate) fn keeps_question(
+pub(crate) fn defer_catch_up(
     core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
     (id, from): (u16, ServerId),
     (first, last): (Slot, Slot),

@@ -85,7 +85,7 @@ impl<N: Network> Endpoint<N> {
         self.addresses.values().any(|server| *server == address)
     }
 
-    /// Whether a server acknowledges datagrams, which releases up to 56a154b do not.
+    /// Whether a server acknowledges datagrams, which releases up to 0.1.3 do not.
     pub(crate) fn is_paced(&self, server: ServerId) -> bool {
         self.address(server).is_some_and(|at| self.socket.pacing(at) == Pacing::Paced)
     }
@@ -229,7 +229,7 @@ impl<N: Network> Endpoint<N> {
         }
     }
 
-    /// Whether an answer or result of this size can be sent there. Releases up to 56a154b take only a plain message.
+    /// Whether an answer or result of this size can be sent there. Releases up to 0.1.3 take only a plain message.
     pub(crate) fn carries(&self, to: SocketAddr, bytes: usize) -> bool {
         bytes <= MESSAGE_BYTES_MAX - RESPONSE_OVERHEAD
             || bytes <= ANSWER_BYTES_MAX + ENVELOPE_BYTES && self.socket.pacing(to) == Pacing::Paced

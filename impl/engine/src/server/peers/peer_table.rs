@@ -9,7 +9,7 @@ use std::net::SocketAddr;
 
 use leasehold_transport::{Network, Received};
 use litemap::LiteMap;
-use spec::internal::Run;
+use spec::internal::MessageBatch;
 use spec::internal::fencing::{Expectation, Fence, LogReport};
 use spec::internal::lineage::Lineage;
 use spec::{Incarnation, LocalTime, Message, ServerId, ServerSet, Slot, Span};
@@ -326,10 +326,16 @@ impl Peers {
     }
 
     /// Tracks a follower's progress from its responses to the leader.
-    pub(crate) fn note_progress(&mut self, from: ServerId, group: u16, run: &Run<Payload>, now: LocalTime) {
+    pub(crate) fn note_progress(
+        &mut self,
+        from: ServerId,
+        group: u16,
+        run: &MessageBatch<Payload>,
+        now: LocalTime,
+    ) {
         let slot = match *run {
-            Run::One(Message::Grant { committed: slot, .. } | Message::Accept { slot, .. }) => slot,
-            Run::Accept(votes) => Slot(votes.end().0.saturating_sub(1)),
+            MessageBatch::One(Message::Grant { committed: slot, .. } | Message::Accept { slot, .. }) => slot,
+            MessageBatch::Accept(votes) => Slot(votes.end().0.saturating_sub(1)),
             _ => return,
         };
         let Some(peer) = self.get_mut(from) else { return };
@@ -549,7 +555,7 @@ mod tests {
         let (mut peers, view) = (Peers::new(ServerId(0), all, own, None), View::new(1, ServerId(0)));
         for (server, slot, at) in [(1, 9, 1), (2, 5, 7), (3, 7, 8)] {
             let message = Message::Accept { view, slot: Slot(slot) };
-            peers.note_progress(ServerId(server), 0, &Run::One(message), LocalTime(at));
+            peers.note_progress(ServerId(server), 0, &MessageBatch::One(message), LocalTime(at));
         }
         let furthest = |group, since| peers.furthest(all, group, LocalTime(since));
         assert_eq!([0, 5, 9].map(|since| furthest(0, since)), [Some(ServerId(1)), Some(ServerId(3)), None]);

@@ -235,7 +235,7 @@ pub(crate) fn seek_lineage(core: &mut Core<impl Clock, impl Storage, impl Networ
 }
 
 /// Stores the cluster's lineage once it is known. Fails if this server turns out to be of another cluster.
-pub(crate) fn tend_lineage(
+pub(crate) fn store_lineage(
     core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
 ) -> Result<(), StorageError> {
     show_logs(core);

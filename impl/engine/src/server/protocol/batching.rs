@@ -2,7 +2,7 @@
 //! waits here is still on its way.
 
 use leasehold_transport::Network;
-use spec::internal::{Batch, Run};
+use spec::internal::{Batch, MessageBatch};
 use spec::{Command, Incarnation, LocalTime, ServerId};
 
 use crate::clock::Clock;
@@ -39,7 +39,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Core<C, D, N, S> {
         &mut self,
         id: u16,
         sender: (ServerId, Incarnation),
-        run: Run<Payload>,
+        run: MessageBatch<Payload>,
         now: LocalTime,
     ) {
         let Some(group) = self.groups.get_mut(id) else { return self.io.endpoint.drop_frame() };

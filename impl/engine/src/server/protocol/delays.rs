@@ -20,7 +20,7 @@ pub(crate) const SCHEDULING: Span = millis(10);
 
 /// What concerns all groups.
 #[derive(Debug, Default)]
-pub(crate) struct Delays {
+pub(crate) struct DiskDelays {
     /// The sync times that each peer has last reported, and when.
     pub(crate) slow_syncs: LiteMap<ServerId, (SyncTimes, LocalTime)>,
     /// When the disk had room again.

@@ -3,7 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use leasehold_transport::{self as transport, Network, Peer, Received, decode};
-use spec::internal::Run;
+use spec::internal::MessageBatch;
 use spec::internal::lineage::brings_history;
 use spec::{
     Change, Command, Incarnation, Input, LocalTime, Membership, Message, Refusal, RequestId, ServerId, Slot,
@@ -281,18 +281,22 @@ impl Dispatch {
                 if core.groups.get(group).is_some_and(|it| takes_a_slot_for_each_copy(it, &command))
                     && core.survey.lags(group, from, now) => {}
             PeerMessage::Protocol(Message::CatchUp { first, last })
-                if bulk::keeps_question(core, (group, from), (first, last), now) => {}
+                if bulk::defer_catch_up(core, (group, from), (first, last), now) => {}
             PeerMessage::Protocol(request)
                 if may_ask_for_values(&request)
                     && core
                         .groups
                         .get(group)
                         .is_some_and(|it| core.io.answers.is_spent(from, it.replica.config())) => {}
-            PeerMessage::Protocol(it) => self.on_run(core, group, (from, incarnation), Run::One(it), now),
-            PeerMessage::Proposals(it) => {
-                self.on_run(core, group, (from, incarnation), Run::Propose(it), now);
+            PeerMessage::Protocol(it) => {
+                self.on_run(core, group, (from, incarnation), MessageBatch::One(it), now);
             }
-            PeerMessage::Votes(it) => self.on_run(core, group, (from, incarnation), Run::Accept(it), now),
+            PeerMessage::Proposals(it) => {
+                self.on_run(core, group, (from, incarnation), MessageBatch::Propose(it), now);
+            }
+            PeerMessage::Votes(it) => {
+                self.on_run(core, group, (from, incarnation), MessageBatch::Accept(it), now);
+            }
             PeerMessage::TimeoutNow => {
                 core.end_batches(); // The sender's last proposals come first.
                 core.input(group, Input::Campaign);
@@ -349,11 +353,13 @@ impl Dispatch {
         core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
         group: u16,
         sender @ (from, _): (ServerId, Incarnation),
-        run: Run<Payload>,
+        run: MessageBatch<Payload>,
         now: LocalTime,
     ) {
         self.heard = core.peers.generation_of(from).map(|generation| (from, generation));
-        if matches!(&run, Run::Propose(_)) || matches!(&run, Run::One(message) if brings_history(message)) {
+        if matches!(&run, MessageBatch::Propose(_))
+            || matches!(&run, MessageBatch::One(message) if brings_history(message))
+        {
             core.peers.lineage.on_history_from(from);
         }
         core.peers.note_progress(from, group, &run, now);
@@ -520,7 +526,7 @@ fn news_for(
     if !news.take_due(client, directory.epoch(GROUP)?.name, addresses.len(), now) {
         return None;
     }
-    let members = membership::hearsay(directory, GROUP, core.setup.server, None, addresses)?;
+    let members = membership::cached_members(directory, GROUP, core.setup.server, None, addresses)?;
     Some(Reply::Client(
         client,
         GROUP,
@@ -610,7 +616,7 @@ fn answer_as_outsider(
         (Ask::Members, _) if replica.is_some() || core.io.endpoint.is_server(from) => {
             let addresses = core.io.endpoint.addresses();
             let members =
-                membership::hearsay(core.groups.directory(), id, core.setup.server, leader, addresses);
+                membership::cached_members(core.groups.directory(), id, core.setup.server, leader, addresses);
             return members.map(|members| Answer::Members(Box::new(members)));
         }
         (Ask::Status | Ask::Settings | Ask::Learnt(_), Some(_)) => return None,

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use spec::internal::apply::Trust;
 use spec::internal::assertions::{self, Violation};
-use spec::internal::{Batch, Run, SendRun, step_reads, under};
+use spec::internal::{Batch, MessageBatch, SendBatch, step_reads, under};
 use spec::{
     Command, Effect, Effects, Input, LocalTime, Message, ReadId, Record, ServerId, ServerSet, Slot, Span,
     Timer, When,
@@ -37,7 +37,7 @@ pub(crate) struct Io<D, N> {
     /// The first violation, and its group. No effect is executed after it.
     violation: Option<(u16, Violation)>,
     /// Messages from this server to itself.
-    to_self: VecDeque<(u16, Run<Payload>)>,
+    to_self: VecDeque<(u16, MessageBatch<Payload>)>,
     /// The effect buffer; empty between calls, and kept to reuse its allocation.
     effects: Effects<Payload>,
     /// Likewise, for the votes of a run.
@@ -122,8 +122,8 @@ impl<D: Storage, N: Network> Io<D, N> {
         }
         self.execute(effects.drain(), group, now);
         self.effects = effects;
-        let Some(SendRun { to, run, when }) = send else { return };
-        if let Run::Accept(votes) = run {
+        let Some(SendBatch { to, run, when }) = send else { return };
+        if let MessageBatch::Accept(votes) = run {
             self.journal.append_votes(group.id, votes.view, &self.votes);
             self.votes.clear();
         }
@@ -182,7 +182,7 @@ impl<D: Storage, N: Network> Io<D, N> {
         self.trusts.store(group, trust, self.journal.storage())
     }
 
-    fn send_to_all<S>(&mut self, group: &mut Group<S>, receivers: ServerSet, run: Run<Payload>) {
+    fn send_to_all<S>(&mut self, group: &mut Group<S>, receivers: ServerSet, run: MessageBatch<Payload>) {
         let (me, mut peers) = (self.endpoint.me(), ServerSet::EMPTY);
         for to in receivers.iter() {
             if let Some(recorder) = self.recorder() {
@@ -190,7 +190,7 @@ impl<D: Storage, N: Network> Io<D, N> {
             }
             match (&run, group.lagging.get_mut(&to).filter(|it| it.skips_proposals)) {
                 _ if to == me => {}
-                (Run::Propose(it), Some(catch_up)) => {
+                (MessageBatch::Propose(it), Some(catch_up)) => {
                     catch_up.want(it.first, Slot(it.first.0 + it.commands.len() as u64 - 1));
                 }
                 _ => peers.insert(to),
@@ -228,7 +228,7 @@ impl<D: Storage, N: Network> Io<D, N> {
                 Effect::Persist(Record::Snapshot(snapshot)) if snapshot.slot <= group.snapshots.logged() => {}
                 Effect::Persist(record) => self.journal.append(id, &record),
                 Effect::Send { to, message, when: When::Durable } if self.journal.has_unsynced() => {
-                    self.journal.hold((id, to, Run::One(message)));
+                    self.journal.hold((id, to, MessageBatch::One(message)));
                 }
                 Effect::Send { to, message, when: When::Soon } if to != self.endpoint.me() => {
                     if let Some(recorder) = self.recorder() {
@@ -236,7 +236,7 @@ impl<D: Storage, N: Network> Io<D, N> {
                     }
                     self.endpoint.defer(to, id, message, now);
                 }
-                Effect::Send { to, message, .. } => self.send(id, to, Run::One(message)),
+                Effect::Send { to, message, .. } => self.send(id, to, MessageBatch::One(message)),
                 Effect::Arm { timer, after, spread } => {
                     group.timers.arm(timer, now, after, spread, &mut self.rng);
                     if let Some(recorder) = self.recorder() {
@@ -307,7 +307,7 @@ impl<D: Storage, N: Network> Io<D, N> {
     }
 
     /// Sends protocol messages without waiting for a sync. `to` may be this server.
-    pub(crate) fn send(&mut self, group: u16, to: ServerId, run: Run<Payload>) {
+    pub(crate) fn send(&mut self, group: u16, to: ServerId, run: MessageBatch<Payload>) {
         if let Some(recorder) = self.recorder() {
             recorder.sent_run(group, to, &run);
         }
@@ -319,7 +319,7 @@ impl<D: Storage, N: Network> Io<D, N> {
     }
 
     /// The next message that this server has sent to itself.
-    pub(crate) fn take_own(&mut self) -> Option<(u16, Run<Payload>)> {
+    pub(crate) fn take_own(&mut self) -> Option<(u16, MessageBatch<Payload>)> {
         self.to_self.pop_front()
     }
 

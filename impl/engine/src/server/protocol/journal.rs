@@ -12,7 +12,7 @@
 
 use std::mem;
 
-use spec::internal::Run;
+use spec::internal::MessageBatch;
 use spec::{Command, LocalTime, Record, ServerId, Slot, Span, View};
 
 use crate::clock::millis;
@@ -37,7 +37,7 @@ const BUFFERED_BYTES_MAX: usize = 16 << 20;
 const TRY_EVERY: Span = millis(500);
 
 /// Messages that wait for the disk, with their group and receiver.
-pub(crate) type Held = (u16, ServerId, Run<Payload>);
+pub(crate) type Held = (u16, ServerId, MessageBatch<Payload>);
 
 /// The storage, its pending records and the messages held for them; also the server's trace, if any.
 #[derive(Debug)]
@@ -349,7 +349,11 @@ mod tests {
     }
 
     fn accept(slot: u64) -> Held {
-        (0, ServerId(1), Run::One(Message::Accept { view: View::new(1, ServerId(1)), slot: Slot(slot) }))
+        (
+            0,
+            ServerId(1),
+            MessageBatch::One(Message::Accept { view: View::new(1, ServerId(1)), slot: Slot(slot) }),
+        )
     }
 
     fn append(journal: &mut Journal<Quick>, records: usize) {
@@ -368,7 +372,7 @@ mod tests {
         journal.hold(accept(3));
         assert!(journal.has_unsynced() && !journal.is_due(), "one sync at a time");
         let (begun, held) = journal.end_sync().unwrap().unwrap();
-        let both = Run::Accept(Votes { view: View::new(1, ServerId(1)), first: Slot(1), count: 2 });
+        let both = MessageBatch::Accept(Votes { view: View::new(1, ServerId(1)), first: Slot(1), count: 2 });
         assert_eq!((begun, held), (LocalTime(0), vec![(0, ServerId(1), both)]));
         assert!(matches!(journal.begin_sync(LocalTime(1), true), Ok(Begun::Sync)));
         assert_eq!(journal.end_sync().unwrap().unwrap().1, [accept(3)]);

@@ -110,7 +110,7 @@ impl DiskBudget {
     }
 
     /// Looks at the disk if that is due, and frees what has to be freed. All effects must have been executed.
-    pub(crate) fn tend<D: Storage, S: StateMachine>(
+    pub(crate) fn poll<D: Storage, S: StateMachine>(
         &mut self,
         groups: &mut GroupTable<S>,
         journal: &mut Journal<D>,

@@ -12,7 +12,7 @@ use crate::wire::{Edition, SnapshotAsk, SnapshotPiece};
 
 /// How far ahead of the receiver a source sends: the largest congestion window.
 pub(crate) const AHEAD_BYTES_MAX: u64 = 16 << 20;
-/// The receiver reports after so many bytes. Releases up to 56a154b send and accept only so many for each request.
+/// The receiver reports after so many bytes. Releases up to 0.1.3 send and accept only so many for each request.
 pub(crate) const WINDOW_BYTES: u64 = 64 << 10;
 /// No more is requested while this many bytes wait for the disk.
 const WAITING_BYTES_MAX: u64 = 64 * WINDOW_BYTES;

@@ -8,7 +8,7 @@ use spec::shard::GroupId;
 
 use super::error::FeedError;
 use super::requests::Requests;
-use crate::client::multiplexer::Whom;
+use crate::client::multiplexer::Target;
 use crate::client::{Client, ClientError, Operation, value};
 use crate::kv::effect::{Applied, Effect, Kind};
 use crate::kv::feed::{Answer, Piece, Query};
@@ -144,27 +144,27 @@ impl GroupFeed {
         if self.is_full() || self.end.is_some_and(|end| self.fetched >= end) {
             return Ok(false);
         }
-        let whom = if self.idle < IDLE_ANSWERS_MAX { Whom::Any } else { Whom::Next };
-        let is_news = self.fetch(whom).await?;
+        let target = if self.idle < IDLE_ANSWERS_MAX { Target::Any } else { Target::Next };
+        let is_news = self.fetch(target).await?;
         self.idle = if is_news || self.idle == IDLE_ANSWERS_MAX { 0 } else { self.idle + 1 };
         Ok(is_news)
     }
 
     /// Asks one server after the other until there is something new.
     async fn fetch_chosen(&mut self) -> Result<(), FeedError> {
-        let (mut whom, mut pause, mut waited) = (Whom::Any, PAUSE, Duration::ZERO);
-        while !self.fetch(whom).await? {
+        let (mut target, mut pause, mut waited) = (Target::Any, PAUSE, Duration::ZERO);
+        while !self.fetch(target).await? {
             if waited >= self.client.timeout() {
                 return Err(self.client.late().into());
             }
             self.client.pause(pause).await;
-            (whom, waited, pause) = (Whom::Next, waited + pause, (2 * pause).min(PAUSE_MAX));
+            (target, waited, pause) = (Target::Next, waited + pause, (2 * pause).min(PAUSE_MAX));
         }
         Ok(())
     }
 
-    async fn fetch(&mut self, whom: Whom) -> Result<bool, FeedError> {
-        match self.fetch_from(whom).await {
+    async fn fetch(&mut self, target: Target) -> Result<bool, FeedError> {
+        match self.fetch_from(target).await {
             Err(FeedError::Client(ClientError::Removed(end))) => {
                 self.end = Some(end);
                 if self.fetched < end && !self.may_skip_end {
@@ -180,14 +180,15 @@ impl GroupFeed {
         }
     }
 
-    async fn fetch_from(&mut self, mut whom: Whom) -> Result<bool, FeedError> {
+    async fn fetch_from(&mut self, mut target: Target) -> Result<bool, FeedError> {
         // Taken, so that it is not used again after an error.
         let (requests, next) = (self.requests.take(), self.fetched.next());
         if requests.as_ref().is_none_or(|(_, answers)| answers.is_multiple_of(ANSWERS_WITHOUT_NOTES)) {
             let query = Query::Effects { first: next, offset: self.partial.len() }.encode();
             let (mut first_kept, mut is_any_earlier_release) = (Slot::LAST, false);
             for _ in 0..SERVERS_ASKED {
-                let asked = self.client.begin_at(whom, Operation::ReadStale(query.as_slice().into()), value);
+                let asked =
+                    self.client.begin_at(target, Operation::ReadStale(query.as_slice().into()), value);
                 match Answer::decode(&asked.await?.value) {
                     Some(Answer::Effects { pieces, last }) => return self.add_pieces(pieces, last),
                     Some(Answer::Trimmed(first)) => first_kept = first_kept.min(first),
@@ -196,7 +197,7 @@ impl GroupFeed {
                     }
                     None => is_any_earlier_release = true,
                 }
-                whom = Whom::Next;
+                target = Target::Next;
             }
             if !is_any_earlier_release {
                 return Err(FeedError::Trimmed { group: self.group, asked: next, first: first_kept });
@@ -204,7 +205,7 @@ impl GroupFeed {
             self.partial.clear();
         }
         let (mut requests, answers) = requests.unwrap_or_else(|| (Requests::new(self.group, next), 0));
-        for applied in requests.read(&self.client, whom, next).await? {
+        for applied in requests.read(&self.client, target, next).await? {
             self.push(applied);
         }
         self.requests = Some((requests, answers.wrapping_add(1)));

@@ -26,7 +26,7 @@ pub(super) enum Purpose {
 
 /// A cross-group transaction that has committed in some of its groups, as far as the feed was read.
 #[derive(Debug, Default)]
-struct Split {
+struct PartialCommit {
     committed: BTreeSet<GroupId>,
     /// Its groups beside the coordinator, once that has told them.
     others: BTreeSet<GroupId>,
@@ -42,7 +42,7 @@ pub(super) struct Merge {
     retired: BTreeSet<GroupId>,
     /// The groups without partitions that were left out at the start. They are not followed, as if they were removed.
     silent: BTreeSet<GroupId>,
-    split: BTreeMap<TransactionId, Split>,
+    split: BTreeMap<TransactionId, PartialCommit>,
     /// For a group whose next slot brings partitions, and their old group: how far that one's log went when the slot was known.
     sources: BTreeMap<(GroupId, GroupId), Slot>,
     /// How many of the slots so far have changed the store.
@@ -298,7 +298,7 @@ impl Merge {
 
     /// A group that has to go on, because a transaction is split.
     pub(super) fn lagging(&mut self) -> Option<GroupId> {
-        while let Some((id, Split { committed, others })) = self.split.first_key_value() {
+        while let Some((id, PartialCommit { committed, others })) = self.split.first_key_value() {
             let mut missing = others
                 .iter()
                 .chain(std::slice::from_ref(&id.coordinator))

@@ -6,7 +6,7 @@ use leasehold_engine::members::Foundation;
 use spec::shard::{DIRECTORY, GroupId, TransactionId};
 use spec::{Command, Slot};
 
-use crate::client::multiplexer::Whom;
+use crate::client::multiplexer::Target;
 use crate::client::watch::{Ahead, ONE_REQUEST, fetch};
 use crate::client::{Client, ClientError, Event};
 use crate::kv::effect::{Applied, Commit, Effect, Regroup};
@@ -35,10 +35,10 @@ impl Requests {
     pub(super) async fn read(
         &mut self,
         client: &Client,
-        whom: Whom,
+        target: Target,
         next: Slot,
     ) -> Result<Vec<Applied>, ClientError> {
-        let (events, ahead) = fetch(client.clone(), whom, next, self.ahead).await?;
+        let (events, ahead) = fetch(client.clone(), target, next, self.ahead).await?;
         self.ahead = ahead;
         let mut slots = Vec::new();
         for event in events {
@@ -94,8 +94,8 @@ impl Requests {
     ) -> Result<Vec<Prepare>, ClientError> {
         let (mut next, mut parts, mut in_vain) = (since.max(Slot(1)), Vec::new(), 0);
         while next < slot {
-            let whom = if in_vain == 0 { Whom::Any } else { Whom::Next };
-            let (events, _) = fetch(client.clone(), whom, next, ONE_REQUEST).await?;
+            let target = if in_vain == 0 { Target::Any } else { Target::Next };
+            let (events, _) = fetch(client.clone(), target, next, ONE_REQUEST).await?;
             in_vain = if events.is_empty() { in_vain + 1 } else { 0 };
             if in_vain == ASKS_MAX {
                 return Err(client.late());

@@ -189,7 +189,7 @@ impl Workload for Merged {
         let Some(beside) = &mut self.processes[server] else { return };
         let mistake = &self.application.traffic.subject.mistake;
         match (
-            beside.tend(process, self.slow == Some(server), &mut self.rng, self.now),
+            beside.poll(process, self.slow == Some(server), &mut self.rng, self.now),
             &self.application.bug,
         ) {
             // The power has failed, which the world sees for itself.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use spec::internal::apply::{Answer, Applier, Directory, Opened, Step, Take};
+use spec::internal::apply::{Answer, Applier, MachineInfo, RestorePlan, Step, StoredTrust};
 use spec::internal::copies::{Claim, Copies, Range};
 use spec::internal::slow_reads::SlowReads;
 use spec::{LocalTime, Replica, ServerId, Slot, Span};
@@ -43,13 +43,13 @@ pub(super) struct Host {
 impl Host {
     pub(super) fn start(
         sender: Sender,
-        directory: Directory,
+        directory: StoredTrust,
         image: Option<&Image>,
         machine: &Machine,
         around: &Surroundings,
     ) -> Self {
         let setting = around.setting;
-        let opened = Opened {
+        let opened = MachineInfo {
             applied: setting.has_database.then_some(machine.state.slot),
             origin: machine.origin,
             version: 0,
@@ -139,7 +139,8 @@ impl Host {
     }
 
     fn next_task(&mut self, is_merged: bool) -> Option<Task> {
-        let replaces = |it: &Image| self.applier.take(it.protocol.slot, it.last_update) == Take::All;
+        let replaces =
+            |it: &Image| self.applier.plan_restore(it.protocol.slot, it.last_update) == RestorePlan::All;
         if self.applier.lacks_state() {
             let helps = |task: &Task| matches!(task, Task::Restore { image, .. } if replaces(image));
             return self.tasks.remove(self.tasks.iter().position(helps)?);
@@ -189,11 +190,11 @@ impl Host {
 
     fn restore(&mut self, image: &Image, is_own: bool, machine: &mut Machine, around: &mut Surroundings) {
         let (me, slot) = (self.sender.server, image.protocol.slot);
-        let take = self.applier.take(slot, image.last_update);
+        let take = self.applier.plan_restore(slot, image.last_update);
         match take {
-            Take::Nothing => return,
-            Take::Head => {}
-            Take::All => {
+            RestorePlan::Nothing => return,
+            RestorePlan::Head => {}
+            RestorePlan::All => {
                 if around.setting.has_database {
                     around.oracle.on_overwrite(me, machine.state, image.state);
                 }
@@ -208,7 +209,7 @@ impl Host {
         self.hashes.restore(slot.0, image.hash, self.copies.dispute());
         if !around.setting.is_merged {
             self.copies.on_snapshot(image.inherited);
-        } else if take == Take::All {
+        } else if take == RestorePlan::All {
             self.copies.on_checkpoint(slot.0);
         }
     }

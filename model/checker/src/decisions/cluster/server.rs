@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use spec::internal::apply::{Directory, MadeBy};
+use spec::internal::apply::{MadeBy, StoredTrust};
 use spec::internal::checkpoint::begin_recovery;
 use spec::internal::handover::{self, Doubt, Handover};
 use spec::{
@@ -71,7 +71,7 @@ impl Server {
         let (base, nonce) = (durable.history.base(), around.random.time_up_to(i64::MAX).unsigned_abs());
         self.disk.images.retain(|&slot, _| slot <= base);
         let of_group = |slot| if around.setting.is_merged { Slot::NONE } else { slot };
-        let directory = Directory {
+        let directory = StoredTrust {
             trust,
             is_new: durable.promised == View::NONE && durable.history.last() <= base,
             snapshot: of_group(base),

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use spec::internal::timeouts::{self, Facts, Forwarded, Reachable, Verdict};
+use spec::internal::timeouts::{self, Delays, Forwarded, Reachable, Verdict};
 use spec::{
     Command, Config, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Outcome, Paxos, Replica,
     Role, ServerId, ServerSet, Slot, Span, Timer, View, When,
@@ -217,7 +217,7 @@ impl Cluster {
         timeouts::skipped(&self.servers[usize::from(me.0)].replica, behind.collect(), up)
     }
 
-    fn facts(&self, me: ServerId, armed_for: i64) -> Facts {
+    fn facts(&self, me: ServerId, armed_for: i64) -> Delays {
         let (latency, reported, in_touch) = (self.setting.latency, self.reported, self.in_touch(me));
         let reachable = in_touch.iter().map(|server| {
             let Server { last_sync, durable_at, .. } = self.servers[usize::from(server.0)];
@@ -237,7 +237,7 @@ impl Cluster {
         };
         let proposals = sent().filter(|it| reported.proposals && matches!(it.1, Message::Propose { .. }));
         let promises = sent().filter(|it| reported.promises && matches!(it.1, Message::Promise { .. }));
-        Facts {
+        Delays {
             overdue: Span(self.now - armed_for),
             reachable: reachable.collect(),
             skipped: if reported.skipped { self.skipped(me) } else { ServerSet::EMPTY },
@@ -252,7 +252,7 @@ impl Cluster {
             } else {
                 Some(Slot::NONE)
             },
-            ..Facts::default()
+            ..Delays::default()
         }
     }
 

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use leasehold_transport::Network;
 use leasehold_transport::internal::append;
-use spec::internal::{Proposals, Run};
+use spec::internal::{MessageBatch, Proposals};
 use spec::{Command, Message, ServerSet, Slot};
 
 use super::Endpoint;
@@ -50,8 +50,8 @@ impl EncodedRun {
 
 impl<N: Network> Endpoint<N> {
     /// Sends protocol messages to other servers.
-    pub(crate) fn send_run(&mut self, servers: ServerSet, group: u16, run: &Run<Payload>) {
-        if let Run::Propose(proposals) = run {
+    pub(crate) fn send_run(&mut self, servers: ServerSet, group: u16, run: &MessageBatch<Payload>) {
+        if let MessageBatch::Propose(proposals) = run {
             let rooms =
                 servers.iter().filter_map(|it| self.address(it)).flat_map(|to| self.socket.room_for_run(to));
             let bytes_max = rooms.max().unwrap_or(0);
@@ -60,15 +60,15 @@ impl<N: Network> Endpoint<N> {
         for server in servers.iter() {
             let Some(to) = self.address(server) else { continue };
             match run {
-                Run::One(message) => self.send_to_peer(to, group, &PeerMessage::Protocol(message)),
+                MessageBatch::One(message) => self.send_to_peer(to, group, &PeerMessage::Protocol(message)),
                 // The releases that do not pace know no runs either.
                 _ if !self.is_paced(server) => {
                     for message in run.clone().into_messages() {
                         self.send_to_peer(to, group, &PeerMessage::Protocol(&message));
                     }
                 }
-                Run::Accept(votes) => self.send_to_peer(to, group, &PeerMessage::Votes(*votes)),
-                Run::Propose(proposals) => self.send_proposals(to, group, proposals),
+                MessageBatch::Accept(votes) => self.send_to_peer(to, group, &PeerMessage::Votes(*votes)),
+                MessageBatch::Propose(proposals) => self.send_proposals(to, group, proposals),
             }
         }
     }

@@ -41,7 +41,7 @@ impl Process {
         self.jobs.iter().map(|&(at, _)| at).chain(self.loan.as_ref().map(|&(at, _)| at)).min()
     }
 
-    pub(super) fn tend(
+    pub(super) fn poll(
         &mut self,
         server: &mut SimServer,
         is_slow: bool,
@@ -51,7 +51,7 @@ impl Process {
         let Self { layer, cost, jobs, loan, busy_until, .. } = self;
         jobs.extract_if(.., |(at, _)| *at <= now).for_each(|(_, job)| _ = cost.in_background(job));
         loop {
-            internal::tend(layer, server, &mut |job| jobs.push((now + rng.up_to(JOB_MAX).0, job)))?;
+            internal::poll(layer, server, &mut |job| jobs.push((now + rng.up_to(JOB_MAX).0, job)))?;
             if let Some(lent) = internal::lend(layer) {
                 let longest = if rng.percent(1) { VERY_SLOW_MAX } else { SLOW_MAX };
                 let delay = if is_slow { rng.up_to(longest) } else { Span::ZERO };

@@ -29,7 +29,7 @@ pub(super) struct Client<T> {
     judge: Judge,
     card: Card,
     socket: PacedSocket<Card>,
-    /// Whether it uses the socket beneath, as releases up to 56a154b do.
+    /// Whether it uses the socket beneath, as releases up to 0.1.3 do.
     pub(super) is_plain: bool,
     pub(super) flush_at: Option<i64>,
     received: Received,
