@@ -6,6 +6,7 @@
 //! - `leader, full window`: like `leader`, with as many updates in flight as the window allows, so that every call
 //!   finds the leader's tables full.
 //! - `acceptor`: two calls per update: the Propose and the commit notice.
+//! - `leader, batches` and `acceptor, batches`: the same inputs, 256 at a time, as a loaded server gives them.
 //!
 //! Effects are drained after each call, as a driver does. All but the server's messages to itself are dropped.
 //!
@@ -19,6 +20,8 @@ use criterion::{BatchSize, Criterion, SamplingMode, Throughput};
 
 /// Updates per server before a new one replaces it, so that histories stay in memory.
 const UPDATES: u64 = 4096;
+const BATCH: u16 = 256;
+const BATCHES: u64 = UPDATES / BATCH as u64;
 const CALLS_LEADER: u64 = 5;
 const CALLS_ACCEPTOR: u64 = 2;
 
@@ -37,9 +40,17 @@ fn handlers(criterion: &mut Criterion) {
             bencher.iter_batched_ref(Server::leading, lead, BatchSize::PerIteration);
         });
     }
+    let lead = |server: &mut Server| server.lead_batches(BATCHES, BATCH, &value);
+    group.bench_function("leader, batches", |bencher| {
+        bencher.iter_batched_ref(Server::leading, lead, BatchSize::PerIteration);
+    });
     group.throughput(Throughput::Elements(UPDATES * CALLS_ACCEPTOR));
     let follow = |acceptor: &mut Server| acceptor.follow(1..=UPDATES, &value);
     group.bench_function("acceptor", |bencher| {
+        bencher.iter_batched_ref(Server::following, follow, BatchSize::PerIteration);
+    });
+    let follow = |server: &mut Server| server.follow_batches(BATCHES, BATCH, &value);
+    group.bench_function("acceptor, batches", |bencher| {
         bencher.iter_batched_ref(Server::following, follow, BatchSize::PerIteration);
     });
 }

@@ -4,8 +4,10 @@
 //! that variant's faults at the handler boundary, to show which variants can be detected from outside (the example `detection`). The
 //! variant is chosen when a server starts.
 
-use spec::internal::{Batch, SendBatch, timeouts};
-use spec::{Command, Config, ConfigError, Durable, Effect, Effects, LocalTime, Slot, Span};
+use std::ops::Range;
+
+use spec::internal::{Batch, SendBatch, step_batch_with_votes, step_reads, timeouts};
+use spec::{Command, Config, ConfigError, Durable, Effect, Effects, Input, LocalTime, ReadId, Slot, Span};
 
 use crate::payload::Payload;
 use crate::rule_set::RuleSet;
@@ -55,33 +57,46 @@ pub(crate) fn start(
     }
 }
 
-/// Passes an input to a replica through its variant, and returns the effects.
-#[cfg(feature = "variants")]
-pub(crate) fn step_of_variant(
-    rules: RuleSet,
-    replica: &mut Replica,
-    input: spec::Input<Payload>,
-    now: LocalTime,
-    effects: &mut Effects<Payload>,
-) -> std::vec::IntoIter<Effect<Payload>> {
-    let cause = Cause::of(&input);
-    spec::internal::under(rules, replica, |replica| rules.variant().give(replica, input, now, effects));
-    rules.effects(replica, cause, effects.drain()).into_iter()
+/// What a server gives its handlers in one call.
+pub(crate) enum Call {
+    Input(Input<Payload>),
+    Batch(Batch<Payload>),
+    Reads(Range<ReadId>),
+    /// The renewal timer of a leader whose answers may take so long.
+    Renew(Span),
 }
 
-/// Has a leader renew with this patience, and returns the effects.
-pub(crate) fn renew(
+/// Calls the handlers, and returns their effects. A batch may also return messages, whose votes it adds to `voted`.
+pub(crate) fn call<'a>(
     rules: RuleSet,
     replica: &mut Replica,
-    patience: Span,
+    call: Call,
     now: LocalTime,
-) -> Vec<Effect<Payload>> {
-    let mut effects = Effects::new();
-    spec::internal::under(rules, replica, |replica| timeouts::renew(replica, patience, now, &mut effects));
+    effects: &'a mut Effects<Payload>,
+    voted: &mut Vec<(Slot, Command<Payload>)>,
+) -> (impl Iterator<Item = Effect<Payload>> + use<'a>, Option<SendBatch<Payload>>) {
     #[cfg(feature = "variants")]
-    return rules.effects(replica, Cause::Other, effects.drain());
+    let cause = if let Call::Input(input) = &call { Cause::of(input) } else { Cause::Other };
+    let step = |replica: &mut spec::Replica<Payload, RuleSet>| {
+        match call {
+            #[cfg(not(feature = "variants"))]
+            Call::Input(input) => replica.step(input, now, effects),
+            #[cfg(feature = "variants")]
+            Call::Input(input) => rules.variant().give(replica, input, now, effects),
+            Call::Batch(batch) => return step_batch_with_votes(replica, batch, now, effects, voted),
+            Call::Reads(reads) => step_reads(replica, reads, now, effects),
+            Call::Renew(patience) => timeouts::renew(replica, patience, now, effects),
+        }
+        None
+    };
     #[cfg(not(feature = "variants"))]
-    effects.drain().collect()
+    let (spec::Paxos, send, listed) = (rules, step(replica), effects.drain());
+    #[cfg(feature = "variants")]
+    let (send, listed) = (
+        spec::internal::under(rules, replica, step),
+        rules.effects(replica, cause, effects.drain()).into_iter(),
+    );
+    (listed, send)
 }
 
 /// Whether the handlers may be given batches. Some variants put their faults into single inputs and effects.
@@ -90,22 +105,4 @@ pub(crate) fn takes_batches(rules: RuleSet) -> bool {
     return !rules.changes_boundary();
     #[cfg(not(feature = "variants"))]
     matches!(rules, spec::Paxos)
-}
-
-/// Passes a batch to a replica.
-#[cfg_attr(not(feature = "variants"), expect(unused_variables))]
-pub(crate) fn step_batch(
-    rules: RuleSet,
-    replica: &mut Replica,
-    batch: Batch<Payload>,
-    now: LocalTime,
-    effects: &mut Effects<Payload>,
-    voted: &mut Vec<(Slot, Command<Payload>)>,
-) -> Option<SendBatch<Payload>> {
-    #[cfg(feature = "variants")]
-    return spec::internal::under(rules, replica, |replica| {
-        spec::internal::step_batch_with_votes(replica, batch, now, effects, voted)
-    });
-    #[cfg(not(feature = "variants"))]
-    spec::internal::step_batch_with_votes(replica, batch, now, effects, voted)
 }

@@ -6,7 +6,7 @@ use spec::internal::checkpoint::begin_recovery;
 use spec::{Config, Effects, Input, LocalTime, Membership, Record, ServerSet, Slot, View};
 
 use super::group::Group;
-use crate::handlers;
+use crate::handlers::{self, Call};
 use crate::host::Host;
 use crate::host::barriers::Purpose;
 use crate::host::chain::last_update;
@@ -137,7 +137,7 @@ impl<S: StateMachine> GroupStart<'_, S> {
             // server that it has lost state and must not vote.
             group.log_checkpoint(snapshot, progress, &mut io.journal);
         }
-        io.handle(&mut group, Input::Doubt(peers.doubted()), now);
+        io.handle(&mut group, Call::Input(Input::Doubt(peers.doubted())), now);
         Ok(group)
     }
 }

@@ -7,6 +7,7 @@ use spec::{Input, LocalTime, Message, ServerId, ServerSet, Slot};
 use super::catch_up::CatchUp;
 use super::peer_table::Peers;
 use crate::clock::Clock;
+use crate::handlers::Call;
 use crate::server::core::Core;
 use crate::server::groups::group::Group;
 use crate::server::protocol::execute::Io;
@@ -78,7 +79,7 @@ fn send_chosen(
     {
         io.handle(
             group,
-            Input::Receive { from: to, incarnation, message: Message::CatchUp { first, last } },
+            Call::Input(Input::Receive { from: to, incarnation, message: Message::CatchUp { first, last } }),
             now,
         );
     }

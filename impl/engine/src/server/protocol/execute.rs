@@ -1,17 +1,16 @@
 //! Executes the handlers' effects, in order.
 
 use std::collections::VecDeque;
-use std::ops::Range;
 
 use spec::internal::apply::Trust;
 use spec::internal::assertions::{self, Violation};
-use spec::internal::{Batch, MessageBatch, SendBatch, step_reads, under};
+use spec::internal::{MessageBatch, SendBatch};
 use spec::{
-    Command, Effect, Effects, Input, LocalTime, Message, ReadId, Record, ServerId, ServerSet, Slot, Span,
-    Timer, When,
+    Command, Effect, Effects, Input, LocalTime, Message, Record, ServerId, ServerSet, Slot, Span, Timer, When,
 };
 
 use super::journal::Journal;
+use crate::handlers::{self, Call};
 use crate::payload::Payload;
 use crate::reason::Reason;
 use crate::rng::Rng;
@@ -62,65 +61,24 @@ impl<D: Storage, N: Network> Io<D, N> {
         }
     }
 
-    /// Gives a group's handlers an input at `now`, and executes their effects.
-    pub(crate) fn handle<S: StateMachine>(
-        &mut self,
-        group: &mut Group<S>,
-        input: Input<Payload>,
-        now: LocalTime,
-    ) {
-        let promised = group.replica.durable().promised;
-        if !self.holds(group.id, assertions::before(&group.replica, &input)) {
+    /// The one way into a group's handlers: calls them at `now`, and executes their effects.
+    pub(crate) fn handle<S: StateMachine>(&mut self, group: &mut Group<S>, call: Call, now: LocalTime) {
+        let violation =
+            if let Call::Input(input) = &call { assertions::before(&group.replica, input) } else { None };
+        if !self.holds(group.id, violation) {
             return;
         }
         // Keep time monotonic: a batch shares one timestamp, but another input may have been given a later one meanwhile.
         let now = now.max(group.now);
         group.now = now;
-        if let Some(recorder) = self.recorder() {
-            recorder.input(group.id, now, &input);
-        }
-        let mut effects = std::mem::take(&mut self.effects);
-        #[cfg(not(feature = "variants"))]
-        let listed = {
-            group.replica.step(input, now, &mut effects);
-            effects.drain()
-        };
-        #[cfg(feature = "variants")]
-        let listed =
-            crate::handlers::step_of_variant(self.rules, &mut group.replica, input, now, &mut effects);
+        self.record(group.id, &call, now);
+        let (promised, mut effects) = (group.replica.durable().promised, std::mem::take(&mut self.effects));
+        let (listed, send) =
+            handlers::call(self.rules, &mut group.replica, call, now, &mut effects, &mut self.votes);
         if !self.holds(group.id, assertions::after(&group.replica, promised)) {
             return;
         }
         self.execute(listed, group, now);
-        self.effects = effects;
-    }
-
-    /// The same for several inputs at once.
-    pub(crate) fn handle_batch<S: StateMachine>(
-        &mut self,
-        group: &mut Group<S>,
-        batch: Batch<Payload>,
-        now: LocalTime,
-    ) {
-        let now = now.max(group.now);
-        group.now = now;
-        if let Some(recorder) = self.recorder() {
-            recorder.batch(group.id, now, &batch);
-        }
-        let mut effects = std::mem::take(&mut self.effects);
-        let promised = group.replica.durable().promised;
-        let send = crate::handlers::step_batch(
-            self.rules,
-            &mut group.replica,
-            batch,
-            now,
-            &mut effects,
-            &mut self.votes,
-        );
-        if !self.holds(group.id, assertions::after(&group.replica, promised)) {
-            return;
-        }
-        self.execute(effects.drain(), group, now);
         self.effects = effects;
         let Some(SendBatch { to, run, when }) = send else { return };
         if let MessageBatch::Accept(votes) = run {
@@ -134,25 +92,17 @@ impl<D: Storage, N: Network> Io<D, N> {
         }
     }
 
-    /// The same for several reads at once.
-    pub(crate) fn handle_reads<S: StateMachine>(
-        &mut self,
-        group: &mut Group<S>,
-        reads: Range<ReadId>,
-        now: LocalTime,
-    ) {
-        if self.violation.is_some() {
-            return;
+    fn record(&mut self, group: u16, call: &Call, now: LocalTime) {
+        let Some(recorder) = self.recorder() else { return };
+        match call {
+            Call::Input(input) => recorder.input(group, now, input),
+            Call::Batch(batch) => recorder.batch(group, now, batch),
+            Call::Reads(reads) => recorder.reads(group, now, reads.clone()),
+            Call::Renew(patience) => {
+                recorder.put_off(group, Timer::Renew, now + *patience);
+                recorder.input(group, now, &Input::Timeout(Timer::Renew));
+            }
         }
-        let now = now.max(group.now);
-        group.now = now;
-        if let Some(recorder) = self.recorder() {
-            recorder.reads(group.id, now, reads.clone());
-        }
-        let mut effects = std::mem::take(&mut self.effects);
-        under(self.rules, &mut group.replica, |replica| step_reads(replica, reads, now, &mut effects));
-        self.execute(effects.drain(), group, now);
-        self.effects = effects;
     }
 
     /// Notes a violation, if there is one. Returns whether there has been none so far.
@@ -289,21 +239,6 @@ impl<D: Storage, N: Network> Io<D, N> {
         if let Some(recorder) = self.recorder() {
             recorder.put_off(group.id, timer, until);
         }
-    }
-
-    /// Like `handle`, for the renewal timer of a leader whose answers are slow.
-    pub(crate) fn renew<S: StateMachine>(&mut self, group: &mut Group<S>, patience: Span, now: LocalTime) {
-        if self.violation.is_some() {
-            return;
-        }
-        let now = now.max(group.now);
-        group.now = now;
-        if let Some(recorder) = self.recorder() {
-            recorder.put_off(group.id, Timer::Renew, now + patience);
-            recorder.input(group.id, now, &Input::Timeout(Timer::Renew));
-        }
-        let listed = crate::handlers::renew(self.rules, &mut group.replica, patience, now);
-        self.execute(listed.into_iter(), group, now);
     }
 
     /// Sends protocol messages without waiting for a sync. `to` may be this server.
