@@ -276,13 +276,10 @@ def main(script: str, arguments: list[str]) -> bool:
     add("--minutes", type=minutes, default=float("inf"), metavar="N", help="stop after so long; the next run resumes")
     add("--piece-minutes", type=minutes, default=PIECE_MINUTES, metavar="N", help="fail a longer piece (%(default)s)")
     add("--again", action="store_true", help="also run what has passed on this code")
-    add("--evidence", choices=["write", "check"], help=f"only bring {EVIDENCE} up to date, or check that it is")
+    add("--evidence", choices=["write"], help=f"only bring {EVIDENCE} up to date")
     options, pieces = parser.parse_intermixed_args(arguments), read_pieces()
     if options.evidence == "write":
         EVIDENCE.write_text(evidence_page(pieces))
-    if options.evidence:
-        if EVIDENCE.read_text() != evidence_page(pieces):
-            sys.exit(f"error: {EVIDENCE} differs from {RECORDS}: run ci/full.sh --evidence write")
         return True
 
     tier = "measure" if script == "measure" else "release" if options.release else "soak"

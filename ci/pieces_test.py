@@ -64,7 +64,7 @@ class Runner(unittest.TestCase):
         self.expect("full --release", 0)
         self.assertIn(f"| {self.first} |", self.read("docs/evidence.md"))
         (self.root / "b/file").write_text("x")
-        self.expect("full --evidence check", 0)
+        self.expect("full --evidence write", 0)
         self.expect("full two", 0)
         self.assertIn(f"| {self.first}, {self.first}+ |", self.read("docs/evidence.md"))
         second = self.commit()

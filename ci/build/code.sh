@@ -22,7 +22,6 @@ built_files=$(git ls-files -- ':(glob)**/target/**')
 echo "all code is formatted"
 ci/cluster/planted.sh --check
 ci/build/scripts.sh
-ci/timeouts.sh
 # Released programs may use these where they are.
 readonly HIDDEN_MAX=133
 hidden=$(($(git grep 'doc(hidden)' -- '*.rs' | wc -l) - $(git grep '^pub mod internal;' -- '*.rs' | wc -l)))

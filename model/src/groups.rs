@@ -100,10 +100,23 @@ pub fn shortest_run(told: &Told) -> Option<Vec<String>> {
     })
 }
 
-/// All properties, or the one that a variant violates: stateright finds the shortest run only if it has no other to look for.
-fn properties_for<M: Model>(variant: Option<Told>, mut all: Vec<Property<M>>) -> Vec<Property<M>> {
-    all.retain(|property| variant.is_none_or(|told| told.falls == property.name));
-    all
+/// A model in one scope, under one variant or none. The two public models keep their released types.
+#[derive(Clone, Copy, Debug)]
+struct System<S, V> {
+    scope: S,
+    variant: Option<(V, Told)>,
+}
+
+impl<S, V: Copy + PartialEq> System<S, V> {
+    fn is(&self, variant: V) -> bool {
+        self.variant.is_some_and(|(left_out, _)| left_out == variant)
+    }
+
+    /// All properties, or the one that a variant violates: stateright finds the shortest run only if it has no other to look for.
+    fn select<M: Model>(&self, mut all: Vec<Property<M>>) -> Vec<Property<M>> {
+        all.retain(|property| self.variant.is_none_or(|(_, told)| told.falls == property.name));
+        all
+    }
 }
 
 fn explore<M>(system: M) -> Found

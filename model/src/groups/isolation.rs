@@ -10,7 +10,7 @@ use spec::Slot;
 use spec::shard::{GroupId, Part, Shard, TransactionId};
 use stateright::{Model, Property};
 
-use super::{Told, properties_for};
+use super::Told;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Variant {
@@ -79,11 +79,7 @@ pub(super) const SCOPES: [Scope; 2] = [
     },
 ];
 
-#[derive(Clone, Copy, Debug)]
-pub(super) struct System {
-    pub(super) scope: Scope,
-    pub(super) variant: Option<(Variant, Told)>,
-}
+pub(super) type System = super::System<Scope, Variant>;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct State {
@@ -147,10 +143,6 @@ impl State {
 }
 
 impl System {
-    fn is(&self, variant: Variant) -> bool {
-        self.variant.is_some_and(|(left_out, _)| left_out == variant)
-    }
-
     fn freeze(&self, group: GroupId) -> TransactionId {
         TransactionId {
             coordinator: if self.is(Variant::CommonFreeze) { 0 } else { group },
@@ -296,7 +288,7 @@ impl Model for System {
                 state.dead == Some(0) && !system.is_usable(state, 1, 0)
             }));
         }
-        properties_for(self.variant.map(|(_, told)| told), all)
+        self.select(all)
     }
 }
 

@@ -9,7 +9,7 @@ use std::fmt::{self, Display, Formatter};
 
 use stateright::{Model, Property};
 
-use super::{Told, properties_for};
+use super::Told;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Variant {
@@ -84,11 +84,7 @@ pub(super) const SCOPES: [Scope; 1] = [Scope {
     groups_max: 4,
 }];
 
-#[derive(Clone, Copy, Debug)]
-pub(super) struct System {
-    pub(super) scope: Scope,
-    pub(super) variant: Option<(Variant, Told)>,
-}
+pub(super) type System = super::System<Scope, Variant>;
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 struct Members {
@@ -131,10 +127,6 @@ pub(super) enum Action {
 }
 
 impl System {
-    fn is(&self, variant: Variant) -> bool {
-        self.variant.is_some_and(|(left_out, _)| left_out == variant)
-    }
-
     /// The steps that a round may take, given the members that it has read.
     fn steps(&self, read: &[Members]) -> Vec<Action> {
         let may_leave = |group: usize| {
@@ -213,7 +205,7 @@ impl Model for System {
                 state.is_done && state.is_rerun && state.run.groups > Some(INITIAL_GROUPS)
             }),
         ];
-        properties_for(self.variant.map(|(_, told)| told), all)
+        self.select(all)
     }
 }
 

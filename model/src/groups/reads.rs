@@ -10,7 +10,7 @@ use spec::Slot;
 use spec::shard::{GroupId, Part, Shard, TransactionId};
 use stateright::{Model, Property};
 
-use super::{Told, properties_for};
+use super::Told;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Variant {
@@ -138,11 +138,7 @@ impl Scope {
     }
 }
 
-#[derive(Clone, Copy, Debug)]
-pub(super) struct System {
-    pub(super) scope: Scope,
-    pub(super) variant: Option<(Variant, Told)>,
-}
+pub(super) type System = super::System<Scope, Variant>;
 
 /// A group with one key, whose partition has the group's number.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -211,10 +207,6 @@ fn lock(group: usize) -> Part<(), ()> {
 }
 
 impl System {
-    fn is(&self, variant: Variant) -> bool {
-        self.variant.is_some_and(|(left_out, _)| left_out == variant)
-    }
-
     /// Whether the variant, if there is one, is searched in this scope. The others would only take time.
     fn is_searched(&self) -> bool {
         let Some((variant, _)) = self.variant else { return true };
@@ -410,7 +402,7 @@ impl Model for System {
                 matches!(state, State::Ended { round, .. } if Some(*round) == system.scope.rounds_max())
             })
         }));
-        properties_for(self.variant.map(|(_, told)| told), all)
+        self.select(all)
     }
 }
 

@@ -10,7 +10,7 @@ use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId, Move, Part, Partition, Shard, TransactionId};
 use stateright::{Model, Property};
 
-use super::{Told, properties_for};
+use super::Told;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Variant {
@@ -84,11 +84,7 @@ pub(super) const SCOPES: [Scope; 1] = [Scope {
     moves: 3,
 }];
 
-#[derive(Clone, Copy, Debug)]
-pub(super) struct System {
-    pub(super) scope: Scope,
-    pub(super) variant: Option<(Variant, Told)>,
-}
+pub(super) type System = super::System<Scope, Variant>;
 
 /// What the directory says of the added group.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -146,12 +142,6 @@ impl State {
 
     fn is_awaited(&self) -> bool {
         self.directory.prepared().contains_key(&TRANSACTION)
-    }
-}
-
-impl System {
-    fn is(&self, variant: Variant) -> bool {
-        self.variant.is_some_and(|(left_out, _)| left_out == variant)
     }
 }
 
@@ -296,7 +286,7 @@ impl Model for System {
                 state.stage == Stage::Removed && !state.has_majority
             }),
         ];
-        properties_for(self.variant.map(|(_, told)| told), all)
+        self.select(all)
     }
 }
 

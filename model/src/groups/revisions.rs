@@ -8,7 +8,7 @@ use std::fmt::{self, Display, Formatter};
 
 use stateright::{Model, Property};
 
-use super::{Told, properties_for};
+use super::Told;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Variant {
@@ -90,11 +90,7 @@ pub(super) const SCOPES: [Scope; 1] = [Scope {
     steps: 6,
 }];
 
-#[derive(Clone, Copy, Debug)]
-pub(super) struct System {
-    pub(super) scope: Scope,
-    pub(super) variant: Option<(Variant, Told)>,
-}
+pub(super) type System = super::System<Scope, Variant>;
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash, Debug)]
 struct Group {
@@ -150,12 +146,6 @@ impl State {
     fn write(&mut self) {
         let revision = self.groups[self.owner].apply(0);
         self.set(revision);
-    }
-}
-
-impl System {
-    fn is(&self, variant: Variant) -> bool {
-        self.variant.is_some_and(|(left_out, _)| left_out == variant)
     }
 }
 
@@ -236,7 +226,7 @@ impl Model for System {
                 state.has_moved_absent && state.owner == 2 && state.revision.is_some()
             }),
         ];
-        properties_for(self.variant.map(|(_, told)| told), all)
+        self.select(all)
     }
 }
 
