@@ -34,6 +34,7 @@ class Runner(unittest.TestCase):
             (self.root / name).parent.mkdir()
             (self.root / name).write_text(text)
         (self.root / ".gitignore").write_text("ran\n")
+        (self.root / "CHANGELOG.md").write_text("\n## 0.1\n")
         self.first = self.commit()
 
     def commit(self):
@@ -60,16 +61,15 @@ class Runner(unittest.TestCase):
             self.expect("full --release", 0)
         self.assertEqual(self.read("ran").split(), ["one"] + ["0/2", "1/2"] * 5)
 
-    def test_the_evidence_page_names_commits_and_does_not_age(self):
+    def test_the_evidence_page_names_releases_and_does_not_age(self):
         self.expect("full --release", 0)
-        self.assertIn(f"| {self.first} |", self.read("docs/evidence.md"))
+        (self.root / "CHANGELOG.md").write_text(f"| 0.1 | {self.first} |\n\n## 0.2\n\n## 0.1\n")
         (self.root / "b/file").write_text("x")
+        self.commit()
         self.expect("full --evidence write", 0)
+        self.assertIn("| 0.1 |", self.read("docs/evidence.md"))
         self.expect("full two", 0)
-        self.assertIn(f"| {self.first}, {self.first}+ |", self.read("docs/evidence.md"))
-        second = self.commit()
-        self.expect("full two --again", 0)
-        self.assertIn(f"| {self.first}, {second} |", self.read("docs/evidence.md"))
+        self.assertIn("| 0.1, 0.2 |", self.read("docs/evidence.md"))
 
     def test_a_failure_withdraws_an_earlier_pass(self):
         self.expect("full --release", 0)

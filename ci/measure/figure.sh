@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# ci/measure/figure.sh PART: one piece of ci/measure.sh. Measures a section of docs/measurements.md, and writes it there with its commit.
+# ci/measure/figure.sh PART: one piece of ci/measure.sh. Measures a section of docs/measurements.md, and writes it there with its release.
 # Raw results stay in target/measurements/results. A part that cannot finish leaves its tables as they were.
 # shellcheck disable=SC2016 # the dollars in quotes are jq's
 source "$(dirname "$0")/../env.sh"
@@ -91,12 +91,12 @@ peers() {
 
 # OLD names that release's program, if it is built already.
 last-release() {
-    local old=${OLD:-} release
+    local old=${OLD:-} last
     if [[ -z $old ]]; then
-        release=$(sed -n 's/^readonly RELEASES=(.* \(.*\))$/\1/p' ci/release/releases.sh)
-        git archive --prefix "$release/" "$release" | tar --extract --directory "$target"
-        (cd "$target/$release" && cargo build --quiet --locked --release --package leasehold-cli --target-dir target)
-        old=$target/$release/target/release/leasehold-cli
+        last=$(sed -n 's/^readonly RELEASES=(.* \(.*\))$/\1/p' ci/release/releases.sh)
+        git archive --prefix "$last/" "$last" | tar --extract --directory "$target"
+        (cd "$target/$last" && cargo build --quiet --locked --release --package leasehold-cli --target-dir target)
+        old=$target/$last/target/release/leasehold-cli
     fi
     against() { ci/measure/benches.sh peers --out "$raw/last-release" --json --baseline "$old" --rounds 5 --seconds 2 --warm-up 0.5 "$@"; }
     {
@@ -169,7 +169,7 @@ simulation() {
 }
 
 elections() {
-    simulate 100 elections_under_loss | sed '1a| ---: | ---: | ---: | ---: | ---: | ---: | ---: |'
+    simulate 60 elections_under_loss | sed '1a| ---: | ---: | ---: | ---: | ---: | ---: | ---: |'
 }
 
 long-distance() {
@@ -198,13 +198,13 @@ detection() {
 publish() {
     local computer=
     [[ $1 == machine ]] || grep -qxF -- "- Processors: $(processors)" docs/measurements.md || computer=" Processors: $(processors)."
-    { cat && printf '\nMeasured at commit %s.%s\n' "$commit" "$computer"; } |
+    { cat && printf '\nMeasured for %s.%s\n' "$release" "$computer"; } |
         flock docs sed -i -e "/<!-- $1 -->/,/<!-- \/$1 -->/{//!d}" -e "/<!-- $1 -->/r /dev/stdin" "$2"
 }
 
 need jq
-git diff --quiet HEAD -- "${CODE[@]}" || fail "the code has uncommitted changes: commit them, so that the figures can name their commit"
-commit=$(git log -1 --format=%h -- "${CODE[@]}")
+git diff --quiet HEAD -- "${CODE[@]}" || fail "the code has uncommitted changes: commit them, so that ci/passed.tsv can name the commit"
+release=$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml)
 grep -qxF "<!-- ${1:-} -->" docs/measurements.md || fail "there is no part '${1:-}': ci/measure.sh --status lists them"
 
 mkdir -p "$raw"

@@ -72,7 +72,7 @@ def several_leaders:
 
 def traces:
     map(100 * .[1] / .[0])
-    | header(["rounds", "throughput with a trace, median", "quartiles"]),
+    | header(["pairs", "throughput with a trace, median", "quartiles"]),
       ([length, "\(quantile(0.5) | whole) %", "\(quantile(0.25) | whole) to \(quantile(0.75) | whole) %"] | row);
 
 def storms:
