@@ -6,28 +6,32 @@ use std::{env, fs};
 
 use leasehold::config::NodeConfig;
 
-/// A row for each field or variant of `item` to which `label` gives a name.
-fn rows(source: &str, item: &str, label: fn(&str) -> Option<String>) -> String {
+/// A row for each field or variant of `item` to which `cells` gives the cells, from its line and its comment.
+fn rows(source: &str, item: &str, cells: fn(&str, &str) -> Option<String>) -> String {
     let (mut rows, mut comment) = (Vec::new(), String::new());
     let lines = source.split_once(item).expect(item).1.lines().take_while(|&line| line != "}");
     for line in lines.map(str::trim).filter(|line| !line.starts_with("#[")) {
         if let Some(text) = line.strip_prefix("///") {
             comment += text;
         } else {
-            rows.extend(label(line).map(|name| format!("| {name} |{comment} |\n")));
+            rows.extend(cells(line, &comment).map(|cells| format!("| {cells} |\n")));
             comment.clear();
         }
     }
     rows.concat()
 }
 
-fn setting(field: &str) -> Option<String> {
+fn setting(field: &str, comment: &str) -> Option<String> {
     let name = field.strip_prefix("pub ")?.split_once(':')?.0;
+    let (meaning, default) = match comment.split_once(" Default: ") {
+        Some((meaning, default)) => (meaning, default.trim_end_matches('.').into()),
+        None => (comment, default_of(name)),
+    };
     // No file has the first two, and the last is deprecated.
-    (!["base", "resolver", "memory_log"].contains(&name)).then(|| format!("`{name}` | {}", default_of(name)))
+    (!["base", "resolver", "memory_log"].contains(&name)).then(|| format!("`{name}` | {default} |{meaning}"))
 }
 
-/// A setting's default, if that is a number or a truth value. The others' comments name theirs.
+/// The default of a setting whose comment names none.
 fn default_of(name: &str) -> String {
     let least: NodeConfig = toml::from_str("server = 0\ndata = ''\nservers = []").unwrap();
     let (fields, start) = (format!("{least:#?}"), format!("    {name}: "));
@@ -36,8 +40,7 @@ fn default_of(name: &str) -> String {
         "server" | "data" | "servers" => "required".into(),
         _ => value
             .filter(|&it| it == "false" || it.parse::<u64>().is_ok())
-            .map(|it| format!("`{it}`"))
-            .unwrap_or_default(),
+            .map_or("none".into(), |it| format!("`{it}`")),
     }
 }
 
@@ -56,8 +59,8 @@ fn commands() -> String {
 fn the_reference_has_every_command_setting_and_exit_code() {
     let settings = rows(include_str!("../node/src/config.rs"), "struct NodeConfig {", setting)
         + &rows(include_str!("../node/src/config/configuration.rs"), "struct Configuration {", setting);
-    let codes = rows(include_str!("../node/src/exit.rs"), "enum Exit {", |variant| {
-        Some(variant.split_once(" = ")?.1.trim_end_matches(',').into())
+    let codes = rows(include_str!("../node/src/exit.rs"), "enum Exit {", |variant, comment| {
+        Some(format!("{} |{comment}", variant.split_once(" = ")?.1.trim_end_matches(',')))
     });
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference.md");
     for (name, rows) in [("command", commands()), ("setting", settings), ("exit code", codes)] {

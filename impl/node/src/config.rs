@@ -69,26 +69,26 @@ pub struct NodeConfig {
     pub data: PathBuf,
     /// The addresses of all servers, by id: IP addresses or host names, with ports.
     pub servers: Vec<Address>,
-    /// The first `founders` servers founded the cluster; all by default. The others join it while it runs. Must
-    /// be the same at every server and never change.
+    /// The first `founders` servers founded the cluster. The others join it while it runs. Must
+    /// be the same at every server and never change. Default: all.
     pub founders: Option<u8>,
-    /// The address to bind, if it is not this server's in `servers`. For a host name, the default is all IPv4 addresses.
+    /// The address to bind. Default: this server's in `servers`, or all IPv4 addresses for a host name.
     pub listen: Option<SocketAddr>,
     /// The leader's lease, in milliseconds; 0 switches leases off, and every read asks a quorum. Fail-over takes
     /// about one term. A round trip, two syncs and 10 ms should fit in a third of the term.
     #[serde(default = "default_lease_ms")]
     pub lease_ms: u32,
-    /// The lease renewal interval, in milliseconds; a third of the lease by default, and in effect at least a 90th. Without leases it can only be raised, and
-    /// the other timers follow it as they would a lease of three times its length.
+    /// The lease renewal interval, in milliseconds; in effect at least a 90th of the lease. Without leases it can only be raised, and
+    /// the other timers follow it as they would a lease of three times its length. Default: a third of the lease.
     pub renew_ms: Option<u32>,
     /// How much faster one server's clock may run than another's, in parts per million.
     #[serde(default = "default_drift_ppm")]
     pub drift_ppm: u32,
-    /// How many promises elect a leader; a majority by default. This plus `phase2_quorum` must exceed the number of servers. Must
-    /// be the same at every server.
+    /// How many promises elect a leader. This plus `phase2_quorum` must exceed the number of servers. Must
+    /// be the same at every server. Default: a majority.
     pub phase1_quorum: Option<u8>,
-    /// How many servers must have an update on disk before it is acknowledged, and how many grants make a lease; a majority by
-    /// default. Must be the same at every server.
+    /// How many servers must have an update on disk before it is acknowledged, and how many grants make a lease.
+    /// Must be the same at every server. Default: a majority.
     pub phase2_quorum: Option<u8>,
     /// How many groups the cluster begins with, from 1 to 64; each handles a share of the keys. Must be the same at every
     /// server and never change.
@@ -106,7 +106,7 @@ pub struct NodeConfig {
     /// How many client sessions are kept. Must be the same at every server, or they diverge.
     #[serde(default = "default_sessions")]
     pub sessions: usize,
-    /// The maximum datagram size; by default 1,200 bytes, or 16,384 if all servers are on loopback.
+    /// The maximum datagram size. Default: 1,200 bytes, or 16,384 if all servers are on loopback.
     pub datagram_bytes: Option<usize>,
     /// Slots between snapshots of the state machine.
     #[serde(default = "default_snapshot_slots")]
@@ -114,7 +114,7 @@ pub struct NodeConfig {
     /// Bytes of updates between snapshots of the state machine.
     #[serde(default = "default_snapshot_bytes")]
     pub snapshot_bytes: u64,
-    /// The address of this server's HTTP status page; off by default. Anyone who can reach it can read it.
+    /// The address of this server's HTTP status page, if any. Anyone who can reach it can read it.
     pub page: Option<SocketAddr>,
     /// Whether the page may be served beyond this computer.
     #[serde(default)]
@@ -122,9 +122,9 @@ pub struct NodeConfig {
     /// Host names that the page accepts, besides `localhost` and IP addresses. Refusing others prevents DNS rebinding.
     #[serde(default)]
     pub page_hosts: Vec<String>,
-    /// Access to the key-value store at the page's `/kv/`; none by default. On loopback only.
+    /// Access to the key-value store at the page's `/kv/`, if any. On loopback only.
     pub page_store: Option<Role>,
-    /// The address for the Redis protocol; off by default. A non-loopback address needs `redis_tls` and `redis_clients`.
+    /// The address for the Redis protocol, if any. A non-loopback address needs `redis_tls` and `redis_clients`.
     pub redis: Option<SocketAddr>,
     /// The certificate presented to Redis clients.
     pub redis_tls: Option<RedisTls>,
@@ -135,7 +135,7 @@ pub struct NodeConfig {
     /// If empty, a server names only itself, by the address that the client has connected to.
     #[serde(default)]
     pub redis_servers: Vec<RedisAddress>,
-    /// The directory for traces of handler inputs and executed effects, for `leasehold verify`; off by default. The latest 512
+    /// The directory for traces of handler inputs and executed effects, for `leasehold verify`. The latest 512
     /// MiB are kept.
     pub trace: Option<PathBuf>,
     /// The private key file: this server's, or the client's in a client's configuration.

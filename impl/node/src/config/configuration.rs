@@ -16,11 +16,11 @@ use super::{LoadError, NodeConfig, RedisOrder};
 pub struct Configuration {
     /// The settings that [`NodeConfig`] has a field for.
     pub base: NodeConfig,
-    /// Which of a Redis connection's commands keep their order: all (`connection`, the default), or those on one `key`.
+    /// Which of a Redis connection's commands keep their order: all (`connection`), or those on one `key`. Default: `connection`.
     pub redis_order: RedisOrder,
     /// A second port at the address of `redis`, for clients that insist on a Sentinel that is nothing else.
     pub redis_sentinel_port: Option<NonZeroU16>,
-    /// Whether bursts of datagrams pass Linux as one packet; true by default. Switch it off if a driver loses them.
+    /// Whether bursts of datagrams pass Linux as one packet. Switch it off if a driver loses them. Default: `true`.
     pub udp_offload: bool,
     /// The deprecated `memory_log`. Only a caller that acts on it gets a log in memory; every other gets a durable one.
     #[doc(hidden)]
