@@ -28,8 +28,8 @@ readonly LEFT_MAX=10
 # The counts of the page's table of scopes, as a JSON object by name.
 published() {
     sed -n '/<!-- scopes -->/,/<!-- \/scopes -->/p' model/tables/scopes.md | tr -d '` ,' |
-        jq -Rnc '[inputs | split("|") | select(.[7] // "" | test("^[0-9]+$")) |
-            {key: .[1], value: {plain: [.[4:7][] | tonumber?], sets: (.[7] | tonumber)}}] | from_entries'
+        jq -Rnc '[inputs | split("|") | select(.[6] // "" | test("^[0-9]+$")) |
+            {key: .[1], value: {plain: [.[3:6][] | tonumber?], sets: (.[6] | tonumber)}}] | from_entries'
 }
 
 # The table of inputs, as a JSON array of kinds and roles.

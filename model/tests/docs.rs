@@ -5,7 +5,7 @@ use std::fmt::Write;
 use crate::pages;
 use crate::pages::part;
 use model::scope::generated::{self, Coverage};
-use model::scope::{self, DEEP_SCOPES, FEATURES, SCOPES, Scope};
+use model::scope::{self, FEATURES, SCOPES, Scope};
 use model::system::probes::LIMITS;
 use model::system::properties::PROPERTIES;
 
@@ -23,25 +23,20 @@ fn the_tables_are_those_of_the_code() {
     let page = std::fs::read_to_string(path("scopes")).expect("the page is there");
     let counts = |name: &str| {
         let row = part(&page, "scopes").lines().find(|line| line.starts_with(&format!("| `{name}` |")));
-        let cells = row.unwrap_or("| | | | | | | not counted |").split('|').skip(4).take(4);
+        let cells = row.unwrap_or("| | | | | | not counted |").split('|').skip(3).take(4);
         cells.map(str::trim).collect::<Vec<_>>().join(" | ")
     };
     let mut table = String::from(
-        "| scope | what it is for | bounds | transitions | states | depth | state sets |\n\
-         | --- | --- | --- | ---: | ---: | ---: | ---: |\n",
+        "| scope | what it is for | transitions | states | depth | state sets |\n\
+         | --- | --- | ---: | ---: | ---: | ---: |\n",
     );
     for scope in scope::table() {
         let (name, counts) = (scope.name, counts(scope.name));
         let large = if scope.large { " (`--all`)" } else { "" };
-        let _ = writeln!(table, "| `{name}` | {}{large} | {} | {counts} |", scope.purpose, scope.bounds());
+        let _ = writeln!(table, "| `{name}` | {}{large} | {counts} |", scope.purpose);
     }
     hold("scopes", &table);
 
-    let mut table = String::from("| scope | what it is for | bounds |\n| --- | --- | --- |\n");
-    for scope in DEEP_SCOPES {
-        let _ = writeln!(table, "| `{}` | {} | {} |", scope.name, scope.purpose, scope.bounds());
-    }
-    hold("deep-scopes", &table);
     hold("pairs", &pairs());
     hold("generated", &combinations());
 

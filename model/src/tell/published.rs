@@ -29,7 +29,7 @@ fn numbers(scope: &str) -> Option<[Option<usize>; 4]> {
     let number = |cell: &str| cell.trim().replace(',', "").parse().ok();
     TABLE.lines().filter(|line| line.starts_with(&begins)).find_map(|line| {
         let cells: Vec<_> = line.split('|').collect();
-        let [_, _, _, _, transitions, distinct, depth, sets, ..] = cells[..] else { return None };
+        let [_, _, _, transitions, distinct, depth, sets, ..] = cells[..] else { return None };
         Some([transitions, distinct, depth, sets].map(number)).filter(|numbers| numbers[3].is_some())
     })
 }
