@@ -164,6 +164,16 @@ impl<'a> Cluster<'a> {
         }
     }
 
+    /// Lets none of a server's running timers fire before this time. A leader then does not notice that it is cut off.
+    pub(super) fn delay_timers(&mut self, server: ServerId, until: i64) {
+        for due in &mut self.servers[usize::from(server.0)].timers {
+            if let Some(timeout) = self.queue.remove(due) {
+                due.0 = due.0.max(until);
+                self.queue.insert(*due, timeout);
+            }
+        }
+    }
+
     /// When the next event is due. An error if the servers never come to rest.
     pub(super) fn next_time(&self) -> Result<Option<i64>, String> {
         if self.events > EVENTS_MAX {

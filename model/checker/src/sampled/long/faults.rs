@@ -15,10 +15,20 @@ enum Kind {
     Doubt,
     Change,
     FailDisk,
+    /// A fetch can end in any role, and a state machine can need a snapshot that the handlers have not asked for.
+    UnaskedSnapshot,
 }
 
-const KINDS: [Kind; 7] =
-    [Kind::Restart, Kind::Cut, Kind::Campaign, Kind::Resign, Kind::Doubt, Kind::Change, Kind::FailDisk];
+const KINDS: [Kind; 8] = [
+    Kind::Restart,
+    Kind::Cut,
+    Kind::Campaign,
+    Kind::Resign,
+    Kind::Doubt,
+    Kind::Change,
+    Kind::FailDisk,
+    Kind::UnaskedSnapshot,
+];
 
 pub(super) struct Faults {
     /// The odds against each kind in a turn.
@@ -70,12 +80,22 @@ impl Faults {
                     if random.one_in(2) {
                         cluster.schedule(at, either, Event::Cut { outwards: !outwards, until });
                     }
+                    if cluster.random.one_in(2) {
+                        cluster.delay_timers(either, until);
+                    }
                     (either, Event::Cut { outwards, until })
                 }
                 Kind::Change => match change(cluster, leader) {
                     Some(change) => (leader, Event::Input(Input::Submit(Command::Change(change.into())))),
                     None => continue,
                 },
+                Kind::UnaskedSnapshot => {
+                    let furthest = cluster.setting.servers().max_by_key(|&it| cluster.replica(it).applied());
+                    (
+                        either,
+                        Event::Input(Input::Install(cluster.replica(furthest.unwrap_or(any)).snapshot())),
+                    )
+                }
             };
             cluster.schedule(at, server, event);
         }

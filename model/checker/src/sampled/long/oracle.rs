@@ -3,8 +3,8 @@
 
 use spec::internal::apply::slot_of;
 use spec::{
-    Command, Delivery, Effect, Input, Membership, Outcome, Phase, Record, RequestId, ServerId, SessionId,
-    Slot, Update, View,
+    Command, Delivery, Effect, Input, Membership, Message, Outcome, Phase, Record, RequestId, ServerId,
+    SessionId, Slot, Update, View,
 };
 
 use crate::sampled::Fault;
@@ -12,7 +12,7 @@ use crate::sampled::cluster::Cluster;
 use crate::sampled::event::{Event, Step};
 use crate::sampled::setting::Setting;
 use crate::scope::Value;
-use crate::system::properties::BATCHES;
+use crate::system::properties::{BATCHES, REFINEMENT};
 use crate::system::quorums::is_quorum;
 
 /// A chosen slot, and the state after it.
@@ -60,6 +60,8 @@ pub(super) struct Oracle<'a> {
     log: Vec<Decided>,
     /// Every vote for a slot that no server has applied.
     votes: Vec<(Slot, View, Command<Value>, ServerId)>,
+    /// The views that have had a vote for another value than was chosen, with the slot.
+    refuted: Vec<(View, Slot)>,
     /// How far each server has applied.
     applied: Vec<usize>,
     /// The highest slot whose effect a client has seen.
@@ -80,6 +82,7 @@ impl<'a> Oracle<'a> {
             skipped,
             log,
             votes: Vec::new(),
+            refuted: Vec::new(),
             applied: vec![0; setting.servers.into()],
             visible: 0,
             reads: vec![0],
@@ -112,6 +115,7 @@ impl<'a> Oracle<'a> {
             "the last batch does not equal its single inputs".into()
         })?;
         self.judge_applied(step, cluster)?;
+        self.judge_marks(step)?;
         self.judge_answers(step)?;
         if let Some(violation) = cluster.failed_assertion {
             self.demand("agreement", false, &|| {
@@ -192,7 +196,29 @@ impl<'a> Oracle<'a> {
             format!("no quorum has voted for {command} in slot {slot} in one view")
         })?;
         self.log.push(last.then(slot, command, setting.config.sessions_max));
-        self.votes.retain(|it| it.0 > slot);
+        Ok(())
+    }
+
+    /// Invariant `I7-mark` of the proof. A false commit mark does harm only if it reaches a server that has missed the later view, which is rare.
+    fn judge_marks(&mut self, step: &Step) -> Result<(), Fault> {
+        self.votes.retain(|(slot, view, command, _)| {
+            let chosen = self.log.get(index(slot.0));
+            self.refuted.extend(chosen.filter(|it| it.command != *command).map(|_| (*view, *slot)));
+            chosen.is_none()
+        });
+        for message in step.sent() {
+            if let Message::Committed { view, up_to: mark }
+            | Message::Propose { view, committed: mark, .. }
+            | Message::Renew { view, committed: mark, .. } = *message
+                && let Some((_, slot)) = self.refuted.iter().find(|it| it.0 == view && it.1 <= mark)
+            {
+                self.demand(REFINEMENT, false, &|| {
+                    format!(
+                        "the leader of view {view} marks its value in slot {slot} as chosen, but another was"
+                    )
+                })?;
+            }
+        }
         Ok(())
     }
 
