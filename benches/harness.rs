@@ -32,8 +32,8 @@ const OPTIONS_WITH_VALUE: [&str; 20] = [
     "--warm-up-time",
 ];
 
-/// A smaller difference from a baseline is called noise. A row's samples are taken within seconds, so they agree far better than two runs
-/// do. README.md has the measurement.
+/// A smaller difference from a baseline is called noise. A row's samples are taken within seconds, so they agree far better than
+/// the means of two runs do.
 const NOISE_THRESHOLD: f64 = 0.3;
 
 /// Runs `groups` with `samples` samples for each benchmark, unless the command line asks for another number.
