@@ -111,7 +111,7 @@ fn the_types_and_rules_of_spec_import_no_handler() {
     let layer = |module: &Module| match module[0].as_str() {
         "types" => 0,
         "rules" => 1,
-        "record" => 2,
+        "durable" => 2,
         "replica" | "paxos" | "extensions" => 3,
         "integrity" => 4,
         _ => 5,

@@ -2,7 +2,7 @@
 //!
 //! That release also called the handlers one by one. Those that [`Replica::step`] calls are therefore public, but hidden.
 
-use crate::record::Durable;
+use crate::durable::Durable;
 use crate::replica::Replica;
 use crate::rules::Rules;
 use crate::types::command::Value;

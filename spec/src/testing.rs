@@ -6,7 +6,7 @@ use core::fmt::Debug;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::record::Durable;
+use crate::durable::Durable;
 use crate::replica::Replica;
 use crate::rules::Paxos;
 use crate::types::command::{Command, SessionId, Update};

@@ -8,6 +8,7 @@ pub(crate) mod history;
 pub(crate) mod incarnation;
 pub(crate) mod membership;
 pub(crate) mod message;
+pub(crate) mod record;
 pub(crate) mod session;
 pub(crate) mod slots;
 pub(crate) mod snapshot;

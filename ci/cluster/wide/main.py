@@ -1,4 +1,4 @@
-"""Measures transfers beside one TCP connection on the same link, or upgrades a cluster over it. See ci/cluster/wide.sh."""
+"""Measures transfers beside one TCP connection on the same link, or upgrades a cluster over it. See ../wide.sh."""
 
 import json
 import os

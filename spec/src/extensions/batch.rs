@@ -8,7 +8,6 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 use crate::extensions::message_batch::{MessageBatch, Proposals, Votes, slots_from};
-use crate::record::Record;
 use crate::replica::{Input, Replica, Role};
 use crate::rules::Rules;
 use crate::types::command::{Command, Value};
@@ -16,6 +15,7 @@ use crate::types::effect::{Delivery, Effect, Effects, ReadId, When};
 use crate::types::history::Slot;
 use crate::types::incarnation::Incarnation;
 use crate::types::message::Message;
+use crate::types::record::Record;
 use crate::types::time::LocalTime;
 use crate::types::view::{SERVERS_MAX, ServerId, ServerSet};
 

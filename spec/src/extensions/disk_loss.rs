@@ -21,7 +21,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use crate::record::{Durable, Record};
+use crate::durable::Durable;
 use crate::replica::{Replica, Role};
 use crate::rules::{RecoveryRound, Rules};
 use crate::types::command::Value;
@@ -30,6 +30,7 @@ use crate::types::history::Slot;
 use crate::types::incarnation::{Incarnation, recovery_epoch, recovery_id};
 use crate::types::membership::Membership;
 use crate::types::message::{DiskLoss, Message, Report};
+use crate::types::record::Record;
 use crate::types::time::{LocalTime, Span};
 use crate::types::view::{ServerId, ServerSet, View};
 

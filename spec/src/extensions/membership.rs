@@ -189,7 +189,6 @@ mod tests {
     use alloc::vec::Vec;
 
     use super::*;
-    use crate::record::Record;
     use crate::testing::{
         ME, MINE, NOW, OTHER, THIRD, armed, at_once, commit, fire, give, leader, open, prepare, promise,
         propose, sent, start, start_from, three, told,
@@ -198,6 +197,7 @@ mod tests {
     use crate::types::effect::{Delivery, Effect, Timer};
     use crate::types::membership::Refusal;
     use crate::types::message::DiskLoss;
+    use crate::types::record::Record;
     use crate::types::time::Span;
 
     fn set(servers: &[ServerId]) -> ServerSet {

@@ -86,13 +86,14 @@ mod tests {
     use alloc::vec::Vec;
 
     use super::*;
-    use crate::record::{Durable, Record};
+    use crate::durable::Durable;
     use crate::replica::Role;
     use crate::testing::{
         ME, MINE, NOW, OTHER, THIRD, at_once, commit, fire, give, leader, open, prepare, promise, propose,
         sent, start_from, three, with_leases,
     };
     use crate::types::effect::Effect;
+    use crate::types::record::Record;
     use crate::types::snapshot::Snapshot;
     use crate::types::time::LocalTime;
     use crate::types::view::View;

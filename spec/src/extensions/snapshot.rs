@@ -8,13 +8,13 @@
 use alloc::boxed::Box;
 
 use crate::paxos::participation::Cause;
-use crate::record::Record;
 use crate::replica::{Replica, Role};
 use crate::rules::{Departure, Rules};
 use crate::types::command::Value;
 use crate::types::effect::{Delivery, Effect, Effects};
 use crate::types::history::Slot;
 use crate::types::message::Message;
+use crate::types::record::Record;
 use crate::types::snapshot::Snapshot;
 use crate::types::time::LocalTime;
 use crate::types::view::ServerId;

@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::paxos::lease::Lease;
 use crate::paxos::participation::Cause;
-use crate::record::Record;
 use crate::replica::{Replica, Role};
 use crate::rules::{Phase, Rules};
 use crate::types::command::{Command, RequestId, Value};
@@ -14,6 +13,7 @@ use crate::types::effect::{Delivery, Effect, Effects, ReadId, Timer, When};
 use crate::types::history::Slot;
 use crate::types::membership::Membership;
 use crate::types::message::Message;
+use crate::types::record::Record;
 use crate::types::time::{LocalTime, Span};
 use crate::types::view::{ServerId, ServerSet, View};
 

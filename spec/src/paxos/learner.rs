@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use crate::record::{Durable, Record};
+use crate::durable::Durable;
 use crate::replica::{Replica, Role};
 use crate::rules::{Admission, Rules};
 use crate::types::command::{Command, Outcome, SessionId, Update, Value};
@@ -12,6 +12,7 @@ use crate::types::config::Config;
 use crate::types::effect::{Delivery, Effects, Timer};
 use crate::types::history::{Entry, Slot};
 use crate::types::message::Message;
+use crate::types::record::Record;
 use crate::types::time::{LocalTime, Span};
 use crate::types::view::{ServerId, View};
 

@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::paxos::leader::Leading;
 use crate::paxos::participation::Permit;
-use crate::record::Record;
 use crate::replica::{Replica, Role};
 use crate::rules::Rules;
 use crate::types::command::{Command, Value};
@@ -18,6 +17,7 @@ use crate::types::effect::{Effects, Timer};
 use crate::types::grant::Grant;
 use crate::types::history::Slot;
 use crate::types::message::Message;
+use crate::types::record::Record;
 use crate::types::time::{LocalTime, Span};
 use crate::types::view::{ServerId, ServerSet, View};
 
@@ -271,7 +271,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::record::Durable;
+    use crate::durable::Durable;
     use crate::testing::{
         ME, MINE, NOW, OTHER, THIRD, armed, fire, give, give_at, leader, open, prepare, renew, sent, start,
         start_from, with_leases,

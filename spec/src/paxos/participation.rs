@@ -2,13 +2,13 @@
 //!
 //! Each of those needs a [`Permit`], and only this module can make one. So a handler cannot forget to ask.
 
-use crate::record::Record;
 use crate::replica::Replica;
 use crate::rules::Rules;
 use crate::types::command::{Command, Value};
 use crate::types::effect::Effects;
 use crate::types::grant::Grant;
 use crate::types::history::Slot;
+use crate::types::record::Record;
 use crate::types::view::View;
 
 /// Shows that a server takes part. A chosen value may end its epoch, so a handler uses the permit before it learns any.

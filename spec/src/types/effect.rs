@@ -6,10 +6,10 @@ use core::fmt::Debug;
 
 use serde::{Deserialize, Serialize};
 
-use crate::record::Record;
 use crate::types::command::{Outcome, RequestId, SessionId};
 use crate::types::history::Slot;
 use crate::types::message::Message;
+use crate::types::record::Record;
 use crate::types::time::Span;
 use crate::types::view::{ServerId, View};
 

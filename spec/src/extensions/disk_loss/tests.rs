@@ -3,7 +3,7 @@
 use alloc::vec;
 
 use super::*;
-use crate::record::Durable;
+use crate::durable::Durable;
 use crate::rules::Paxos;
 use crate::testing::{
     ME, MINE, NOW, OTHER, THIRD, commit, fire, give, give_at, leader, open, prepare, promise, propose, sent,
