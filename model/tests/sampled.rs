@@ -38,11 +38,15 @@ fn long_runs_pass_with_batches_and_thousands_of_steps_each() {
 #[test]
 fn the_oracle_of_long_runs_tells_the_harm_of_broken_rules() {
     for (options, property) in [
-        ("thesis-quorum-half --skip lease-exclusivity", "learnt is chosen"),
+        (
+            "thesis-quorum-half --skip lease-exclusivity,agreement,prefixes,reads,refinement",
+            "learnt is chosen",
+        ),
         ("thesis-quorum-half --skip lease-exclusivity,learnt-is-chosen,reads", "agreement"),
         ("thesis-update-in-two-slots", "prefixes"),
         ("thesis-promise-despite-lease", "lease exclusivity"),
         ("read-by-role", "reads"),
+        ("snapshot-refutes-nobody", "refinement"),
         ("no-patience", "recoverability"),
         ("late-prepare-asserted", "no panic"),
     ] {
