@@ -57,17 +57,26 @@ fn a_read_of_an_executor_that_is_no_member_may_fail_while_no_leader_executes() {
     run(761).unwrap_or_else(|failure| panic!("{failure}"));
 }
 
+fn run_with_changes_of_members(seed: u64) -> Result<Findings, String> {
+    let simulation = Simulation::new(move || Ledger::new(seed.is_multiple_of(2)))
+        .updates(ledger::update)
+        .groups(3)
+        .faults([Fault::OtherMembers, Fault::Kill])
+        .length(Duration::from_secs(6))
+        .seeds(seed..seed + 1);
+    simulation.shrink_runs(false).run().map_err(|failure| failure.to_string())
+}
+
+/// With this seed, a spare gets its values by a snapshot, and the first group's leader restarts. The spare must go on hearing that leader.
+#[needs::long]
+#[test]
+fn a_server_that_is_no_member_does_not_doubt_the_lineage_of_a_restarted_leader() {
+    run_with_changes_of_members(710_445_412).unwrap_or_else(|failure| panic!("{failure}"));
+}
+
 #[test]
 fn executors_join_and_leave_while_servers_are_killed() {
-    let all = seeds::run(seeds::chosen(2), |seed| {
-        let simulation = Simulation::new(move || Ledger::new(seed.is_multiple_of(2)))
-            .updates(ledger::update)
-            .groups(3)
-            .faults([Fault::OtherMembers, Fault::Kill])
-            .length(Duration::from_secs(6))
-            .seeds(seed..seed + 1);
-        simulation.shrink_runs(false).run().map_err(|failure| failure.to_string())
-    });
+    let all = seeds::run(seeds::chosen(2), run_with_changes_of_members);
     let changes: u64 = all.iter().map(|it| it.faults.of(Fault::OtherMembers)).sum();
     println!("{} runs: {changes} changes of members", all.len());
     assert!(changes > 0 || all.len() == 1);

@@ -155,6 +155,19 @@ pub(crate) fn calmed(mut world: World) -> World {
     world
 }
 
+/// In some of these runs the spare meets its peers before they have a lineage, and has no reason to ask them again.
+#[test]
+fn a_server_that_is_no_member_learns_the_lineage() {
+    for seed in 0..8 {
+        let plan =
+            Plan { servers: 3, spares: 1, phase2_quorum: None, loss_percent: 0, ..Plan::of_seed(seed) };
+        let mut world = calmed(ledger_world(&Plan { faults_for: millis(3_000), ..plan }));
+        run_until(&mut world, 3_000);
+        let lineages: Vec<_> = world.servers.iter().map(|server| server.hardware.borrow().lineage).collect();
+        assert!(lineages[0].is_some() && lineages == [lineages[0]; 4], "seed {seed}: {lineages:?}");
+    }
+}
+
 #[test]
 fn updates_go_on_while_the_disk_of_the_leader_or_a_follower_hangs_for_a_while() {
     for with_leader in [true, false] {

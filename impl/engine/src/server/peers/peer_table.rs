@@ -230,7 +230,17 @@ impl Peers {
     }
 
     /// Handles a peer's log extent. Returns an alarm if this fences the peer off.
-    pub(crate) fn on_extent(&mut self, from: ServerId, extent: LogExtent) -> Option<String> {
+    ///
+    /// A peer that is no member gets no reports, so it is told the lineage in return: [`Lineage`] needs claims to be repeated.
+    pub(crate) fn on_extent(
+        &mut self,
+        from: ServerId,
+        extent: LogExtent,
+        endpoint: &mut Endpoint<impl Network>,
+    ) -> Option<String> {
+        if let Some(claim) = self.stored_lineage.filter(|_| !self.others.contains(from)) {
+            endpoint.tell_lineage(from, claim);
+        }
         self.get_mut(from)?.fence.check(extent).then(|| rollback_alarm(from))
     }
 

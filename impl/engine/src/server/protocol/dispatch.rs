@@ -236,7 +236,9 @@ impl Dispatch {
         };
         let message = match decoded {
             Ok(PeerMessage::Lineage(_)) => return, // `is_current_peer` has taken it.
-            Ok(PeerMessage::LogExtent(extent)) => return alarms.extend(peers.on_extent(from, extent)),
+            Ok(PeerMessage::LogExtent(extent)) => {
+                return alarms.extend(peers.on_extent(from, extent, endpoint));
+            }
             Ok(PeerMessage::Fenced(fenced)) => return peers.on_fenced(from, fenced),
             Ok(PeerMessage::Settings { settings, asks }) => {
                 return alarms.extend(peers.on_settings(from, settings, asks, endpoint));

@@ -73,7 +73,7 @@ pub struct Hardware {
     /// The settings that its data was created with.
     pub(crate) settings: Option<Settings>,
     pub(super) starts: Vec<(u64, u64)>,
-    pub(crate) lineage: Option<u64>,
+    pub lineage: Option<u64>,
     pub(super) trust: Option<String>,
     /// The sync in flight: its number of records and its completion time.
     pub(super) syncing: Option<(usize, i64)>,

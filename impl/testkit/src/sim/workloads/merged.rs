@@ -273,6 +273,10 @@ impl Workload for Merged {
             && self.processes.iter().flatten().all(|process| process.wakes().is_none())
     }
 
+    fn waits_for(&self, _: &[Machine]) -> Option<String> {
+        Some(format!("a call of the program at server {}", self.programs.iter().position(Program::waits)?))
+    }
+
     fn finish(&mut self, _: &[Machine], _: &mut Findings) {
         let mut history = self.application.traffic.history.borrow_mut();
         self.executions().for_each(|(server, it)| history.check_applied(server, it.applied));
