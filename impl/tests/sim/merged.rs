@@ -57,6 +57,13 @@ fn a_read_of_an_executor_that_is_no_member_may_fail_while_no_leader_executes() {
     run(761).unwrap_or_else(|failure| panic!("{failure}"));
 }
 
+/// With this seed, one group of a healthy server votes for a second under load, while it waits for a snapshot.
+#[needs::long]
+#[test]
+fn the_checkpoints_of_a_lagging_group_do_not_fill_the_disk() {
+    run(710_445_532).unwrap_or_else(|failure| panic!("{failure}"));
+}
+
 fn run_with_changes_of_members(seed: u64) -> Result<Findings, String> {
     let simulation = Simulation::new(move || Ledger::new(seed.is_multiple_of(2)))
         .updates(ledger::update)

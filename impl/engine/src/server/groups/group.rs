@@ -291,9 +291,9 @@ impl<S: StateMachine> Group<S> {
         journal: &mut Journal<D>,
     ) {
         let Self { replica, host, snapshots, .. } = self;
+        let bytes = (host.work().applied_bytes, replica.history().ahead_bytes() as u64);
         // A recovery must not keep the log from being trimmed: it lasts as long as any voter of this group is down.
-        if replica.repairing().is_some()
-            || !snapshots.blocks_trimming(replica.applied(), host.work().applied_bytes, policy, all)
+        if replica.repairing().is_some() || !snapshots.blocks_trimming(replica.applied(), bytes, policy, all)
         {
             return;
         }

@@ -362,14 +362,17 @@ impl Progress {
 
     /// Whether this group keeps the log from being trimmed, and its checkpoint would be small. `all` is the total
     /// [progress](SnapshotPolicy::progress) of all `groups` since the start.
+    ///
+    /// A checkpoint also repeats the `ahead_bytes` of votes that are not committed here. A group that lags has many.
     pub(crate) fn blocks_trimming(
         &self,
         applied: Slot,
-        applied_bytes: u64,
+        (applied_bytes, ahead_bytes): (u64, u64),
         policy: SnapshotPolicy,
         (all, groups): (u64, u64),
     ) -> bool {
-        let own = policy.progress(applied.0.saturating_sub(self.tried.0), applied_bytes - self.tried_bytes);
+        let (slots, bytes) = self.since_try(applied, applied_bytes);
+        let own = policy.progress(slots, bytes + ahead_bytes);
         let all = all.saturating_sub(self.logged_at);
         self.is_idle() && all >= 1000 && own.saturating_mul(REPEATED_PART * groups) <= all
     }
@@ -558,7 +561,7 @@ mod tests {
         let policy = SnapshotPolicy { slots: 100, bytes: 1_000 };
         let mut progress = Progress::since(Slot(20));
         let mut blocks_trimming = |applied, all| {
-            let is = progress.blocks_trimming(Slot(applied), 0, policy, (all, 2));
+            let is = progress.blocks_trimming(Slot(applied), (0, 0), policy, (all, 2));
             if is {
                 progress.note_checkpoint(all);
             }
@@ -567,6 +570,21 @@ mod tests {
         assert_eq!([999, 1000, 1999, 2000].map(|all| blocks_trimming(20, all)), [false, true, false, true]);
         assert_eq!([3000, 4000, 5200].map(|all| blocks_trimming(40, all)), [false, false, true]);
         assert_eq!(policy.progress(50, 250), 750);
+    }
+
+    #[test]
+    fn a_lagging_group_repeats_its_votes_in_at_most_an_eighth_of_the_log() {
+        let policy = SnapshotPolicy { slots: 100, bytes: 1_000 };
+        let mut progress = Progress::since(Slot(20));
+        let mut repeated = 0;
+        for logged in (0..=1_000_000).step_by(100) {
+            let votes = logged / 100;
+            if progress.blocks_trimming(Slot(20), (0, votes), policy, (policy.progress(0, logged), 2)) {
+                progress.note_checkpoint(policy.progress(0, logged));
+                repeated += votes;
+            }
+        }
+        assert!((1..=1_000_000 / 8).contains(&repeated), "{repeated} bytes were repeated");
     }
 
     #[test]
