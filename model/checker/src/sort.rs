@@ -1,4 +1,4 @@
-//! One sort for the short lists outside the search's inner loops. Each use of the standard library's compiles to 10 KB of its own,
+//! Sorting for the short lists outside the search's inner loops. Each use of the standard library's sort compiles to 10 KB of its own,
 //! which a first `check` waits for.
 
 /// Sorts by a number, and keeps the order of equal items.
@@ -6,6 +6,17 @@ pub(crate) fn by_key<T: Clone>(items: &mut [T], key: impl Fn(&T) -> u128) {
     let unsorted = items.to_vec();
     let places = order(unsorted.len(), &|at| key(&unsorted[at]));
     items.iter_mut().zip(places).for_each(|(item, (_, from))| *item = unsorted[from].clone());
+}
+
+/// The distinct items, sorted.
+pub(crate) fn distinct<T: Ord + Copy>(items: impl Iterator<Item = T>) -> Vec<T> {
+    let mut set = Vec::new();
+    for item in items {
+        if let Err(place) = set.binary_search(&item) {
+            set.insert(place, item);
+        }
+    }
+    set
 }
 
 #[inline(never)]

@@ -150,10 +150,9 @@ impl<'a> Cluster<'a> {
     /// Lets all servers and links stand still for so long, while the clocks run on.
     pub(super) fn pause(&mut self, span: i64) {
         self.now += span;
-        self.queue = std::mem::take(&mut self.queue)
-            .into_iter()
-            .map(|((at, number), it)| ((at + span, number), it))
-            .collect();
+        for ((at, number), event) in std::mem::take(&mut self.queue) {
+            self.queue.insert((at + span, number), event);
+        }
         for server in &mut self.servers {
             server
                 .timers

@@ -3,9 +3,9 @@
 
 mod scope;
 
-use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
+use litemap::LiteMap;
 use spec::{ServerId, Timer};
 
 use super::memory::Memory;
@@ -35,16 +35,19 @@ pub fn timed_run(system: &System, mut random: Random) -> (Path, Option<&'static 
         state: system.initial_state(),
         path: Vec::new(),
         now: 0,
-        timers: BTreeMap::new(),
-        flying: BTreeMap::new(),
+        timers: LiteMap::new(),
+        flying: LiteMap::new(),
         cut_until: Default::default(),
         loses_one_in: random.pick(&[5, 15, 50, 1000]),
         keeps_cut_messages: random.one_in(3),
         random,
     };
-    run.timers.extend(system.servers().map(|it| ((it, Timer::Election), run.random.time_up_to(INSTANTS))));
+    for server in system.servers() {
+        run.timers.insert((server, Timer::Election), run.random.time_up_to(INSTANTS));
+    }
     if system.scope.begun {
-        run.timers.extend([Timer::Renew, Timer::Retry].map(|timer| ((ServerId(0), timer), 0)));
+        run.timers.insert((ServerId(0), Timer::Renew), 0);
+        run.timers.insert((ServerId(0), Timer::Retry), 0);
     }
     let violated = run.run().break_value();
     run.path.push((run.state, None));
@@ -78,9 +81,9 @@ struct Timed<'a> {
     state: State,
     path: Path,
     now: i64,
-    timers: BTreeMap<(ServerId, Timer), i64>,
+    timers: LiteMap<(ServerId, Timer), i64>,
     /// By their time of arrival.
-    flying: BTreeMap<i64, Vec<MessageRef>>,
+    flying: LiteMap<i64, Vec<MessageRef>>,
     /// By sender and receiver.
     cut_until: [[i64; SERVERS_MAX]; SERVERS_MAX],
     loses_one_in: usize,

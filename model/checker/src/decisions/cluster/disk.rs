@@ -1,7 +1,6 @@
 //! What a server stores beside its state machine's database.
 
-use std::collections::BTreeMap;
-
+use litemap::LiteMap;
 use spec::internal::apply::Trust;
 use spec::internal::fencing::Starts;
 use spec::{Incarnation, Record, Slot, Snapshot};
@@ -14,7 +13,7 @@ pub(super) struct Disk {
     pub(super) incarnation: Incarnation,
     /// Those that are synced.
     pub(super) records: Vec<Record<u8>>,
-    pub(super) images: BTreeMap<Slot, Image>,
+    pub(super) images: LiteMap<Slot, Image>,
     pub(super) trust: Trust,
     pub(super) boots: u64,
     pub(super) starts: Starts,

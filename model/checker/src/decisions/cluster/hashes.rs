@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use litemap::LiteMap;
 use spec::ServerId;
 use spec::internal::copies::{Basis, Claim, Dispute, Range};
 
@@ -16,16 +17,20 @@ pub(super) struct Hashes {
     pub(super) running: (u64, Basis),
     begun: u64,
     /// By slot: where the running hash had begun, and its value.
-    marks: BTreeMap<u64, (u64, u64)>,
+    marks: LiteMap<u64, (u64, u64)>,
     /// A group's peers do not say where a range begins.
-    pub(super) claims: BTreeMap<Range, BTreeMap<ServerId, Claim>>,
+    pub(super) claims: LiteMap<Range, BTreeMap<ServerId, Claim>>,
     /// The end of the range that each server has last said to be disputed.
-    pub(super) disputed: BTreeMap<ServerId, u64>,
+    pub(super) disputed: LiteMap<ServerId, u64>,
 }
 
 impl Hashes {
     pub(super) fn new(is_merged: bool) -> Self {
-        Self { is_merged, marks: is_merged.then_some((0, (0, 0))).into_iter().collect(), ..Self::default() }
+        let mut hashes = Self { is_merged, ..Self::default() };
+        if is_merged {
+            hashes.marks.insert(0, (0, 0));
+        }
+        hashes
     }
 
     pub(super) fn add(&mut self, slot: u64, result: Option<u64>) {
@@ -81,11 +86,13 @@ impl Hashes {
 
     /// Adds this copy's latest range and its disputed one to those that are compared, and forgets old ones.
     pub(super) fn choose_ranges(&mut self, me: ServerId, checkpoint: u64, dispute: Option<Dispute>) {
-        let (first, last) = (self.marks.range(checkpoint..).next(), self.marks.last_key_value());
+        let (first, last) = (self.marks.iter().find(|(slot, _)| **slot >= checkpoint), self.marks.last());
         let latest = first.zip(last).map(|((&from, _), (&to, _))| self.key(Range { from, to }));
         let own = [latest.filter(|it| it.from < it.to), dispute.map(|it| self.key(it.range))];
         own.into_iter().flatten().for_each(|range| _ = self.claims.entry(range).or_default());
-        self.disputed.extend(dispute.map(|it| (me, it.range.to)));
+        if let Some(dispute) = dispute {
+            self.disputed.insert(me, dispute.range.to);
+        }
         let reached = self.claims.keys().filter(|it| latest.is_none_or(|latest| it.to <= latest.to));
         let oldest = reached.rev().nth(RECENT - 1).map_or(0, |it| it.to);
         self.claims.retain(|range, _| range.to >= oldest || self.disputed.values().any(|&to| to == range.to));

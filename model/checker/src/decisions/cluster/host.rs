@@ -1,7 +1,8 @@
 //! What a server does between its replica and its state machine. It reports facts to the handlers, and obeys them.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
+use litemap::LiteMap;
 use spec::internal::apply::{Answer, Applier, MachineInfo, RestorePlan, Step, StoredTrust};
 use spec::internal::copies::{Claim, Copies, Range};
 use spec::internal::slow_reads::SlowReads;
@@ -30,7 +31,7 @@ pub(super) struct Host {
     tasks: VecDeque<Task>,
     reached: Slot,
     /// Each with the slot that it must reflect.
-    reads: BTreeMap<u64, Slot>,
+    reads: LiteMap<u64, Slot>,
     /// The latest update whose result is not given yet.
     unanswered: Option<Slot>,
     waits_since: Option<i64>,
@@ -71,7 +72,7 @@ impl Host {
             is_compared: true,
             tasks: restore.into_iter().collect(),
             reached: image.map_or(Slot::NONE, |it| it.protocol.slot),
-            reads: BTreeMap::new(),
+            reads: LiteMap::new(),
             unanswered: None,
             waits_since: None,
             busy_until: 0,
@@ -202,7 +203,7 @@ impl Host {
                     around.oracle.on_inherit(me, image.state);
                     around.oracle.forget_warnings(me);
                 }
-                (machine.state, machine.results) = (image.state, BTreeMap::new());
+                (machine.state, machine.results) = (image.state, LiteMap::new());
             }
         }
         self.applier.on_snapshot(slot, image.last_update);
@@ -252,7 +253,7 @@ impl Host {
 /// The comparison of copies.
 impl Host {
     pub(super) fn on_peer_start(&mut self, peer: ServerId) {
-        self.hashes.claims.values_mut().for_each(|claims| _ = claims.remove(&peer));
+        self.hashes.claims.iter_mut().for_each(|(_, claims)| _ = claims.remove(&peer));
     }
 
     pub(super) fn on_claim(&mut self, peer: ServerId, range: Range, claim: Claim) {

@@ -1,7 +1,6 @@
 //! The user's state machine: two counters, so that copies can differ in one and agree on all results of the other.
 
-use std::collections::BTreeMap;
-
+use litemap::LiteMap;
 use spec::internal::copies::Basis;
 use spec::{Slot, Snapshot};
 
@@ -30,7 +29,7 @@ pub(super) struct Image {
 #[derive(Clone, Default)]
 pub(super) struct Machine {
     pub(super) state: State,
-    pub(super) results: BTreeMap<Slot, u64>,
+    pub(super) results: LiteMap<Slot, u64>,
     pub(super) origin: Option<u64>,
 }
 

@@ -7,8 +7,9 @@
 //!   at a restart. Neither need be a witness, and the operator must decide unless two or more witnesses outnumber the wrong copies.
 //! - Two servers may begin one read before either can have heard of the other.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use litemap::LiteMap;
 use spec::{ServerId, ServerSet, Slot};
 
 use super::TERM;
@@ -25,12 +26,12 @@ pub(super) const PROBES: [&str; 6] = [WRONG_HALTS, SPREADS, RESTARTS, REFUSES, R
 #[derive(Default)]
 pub(super) struct Oracle {
     /// The right counts after each update.
-    history: BTreeMap<Slot, [u64; 2]>,
+    history: LiteMap<Slot, [u64; 2]>,
     acknowledged: Slot,
     /// The reads that have no answer, each with the slot that was acknowledged when it began.
-    reads: BTreeMap<u64, Slot>,
+    reads: LiteMap<u64, Slot>,
     /// For each server, the peers whose hash has differed from that of its present state.
-    warned_by: BTreeMap<ServerId, ServerSet>,
+    warned_by: LiteMap<ServerId, ServerSet>,
     /// The slot of the only mistake of the run, and the servers that have made or inherited it.
     mistake: Option<Slot>,
     pub(super) tainted: ServerSet,
@@ -74,11 +75,11 @@ impl Oracle {
 
     /// The slot of the last update.
     pub(super) fn last(&self) -> Slot {
-        self.history.last_key_value().map_or(Slot::NONE, |(&slot, _)| slot)
+        self.history.last().map_or(Slot::NONE, |(&slot, _)| slot)
     }
 
     fn counts_at(&self, slot: Slot) -> [u64; 2] {
-        self.history.range(..=slot).next_back().map_or([0; 2], |(_, &counts)| counts)
+        self.history.iter().rfind(|(at, _)| **at <= slot).map_or([0; 2], |(_, &counts)| counts)
     }
 
     pub(super) fn is_right(&self, state: State) -> bool {

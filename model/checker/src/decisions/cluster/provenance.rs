@@ -5,8 +5,9 @@
 //! - A server without values believes a leftover server, unless it hears a majority of new ones. So does a recovered server.
 //! - A restored server has no values if a snapshot covers all its slots, and those have changed nothing.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use litemap::LiteMap;
 use spec::{Incarnation, Record, ServerId, ServerSet};
 
 use super::REPORT_EVERY;
@@ -30,11 +31,11 @@ pub(super) struct Provenance {
     /// How many records all disks have had. Each record gets the next number as its serial.
     serials: u64,
     /// By server and start: the serials in its log, and how many of those it began with.
-    logs: BTreeMap<(ServerId, u64), (Sender, Vec<u64>, usize)>,
+    logs: LiteMap<(ServerId, u64), (Sender, Vec<u64>, usize)>,
     /// By running peer, server and disk: the serials of the records that the peer was told of.
-    told: BTreeMap<(ServerId, ServerId, Incarnation), BTreeSet<u64>>,
+    told: LiteMap<(ServerId, ServerId, Incarnation), BTreeSet<u64>>,
     /// When a running server was last greeted by a new one.
-    greeted_at: BTreeMap<(ServerId, ServerId), i64>,
+    greeted_at: LiteMap<(ServerId, ServerId), i64>,
     /// Who has taken a packet of whom.
     pub(super) heard: BTreeSet<(ServerId, ServerId)>,
     pub(super) rolled_back: ServerSet,
@@ -107,7 +108,8 @@ impl Provenance {
                 if !self.rolled_back.contains(server) {
                     oracle.fail_always("a server that has lost nothing is told to stop");
                 }
-                let mut earlier = self.logs.range((server, 0)..(server, start.start)).map(|(_, it)| it);
+                let mut earlier =
+                    self.logs.values().filter(|it| it.0.server == server && it.0.start < start.start);
                 let began = self.logs[&(server, start.start)].2;
                 oracle.reached.extend(
                     earlier

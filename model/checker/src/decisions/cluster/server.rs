@@ -1,7 +1,6 @@
 //! One server: its disk, and the process that gives the replica its inputs and carries out its effects.
 
-use std::collections::BTreeMap;
-
+use litemap::LiteMap;
 use spec::internal::apply::{MadeBy, StoredTrust};
 use spec::internal::checkpoint::begin_recovery;
 use spec::internal::handover::{self, Doubt, Handover};
@@ -29,15 +28,15 @@ pub(super) struct Process {
     pub(super) peers: Peers,
     pub(super) replica: Replica<u8>,
     pub(super) host: Host,
-    timers: BTreeMap<Timer, i64>,
+    timers: LiteMap<Timer, i64>,
     pub(super) unsynced: Vec<Record<u8>>,
     held: Vec<(ServerId, Message<u8>)>,
     /// The first session of this start, which also shows where the log ended.
     pub(super) nonce: u64,
     pub(super) session: Option<SessionId>,
     /// The peers that could lead, each with its applied slot and the time of its heartbeat.
-    fit: BTreeMap<ServerId, (Slot, i64)>,
-    peer_starts: BTreeMap<ServerId, u64>,
+    fit: LiteMap<ServerId, (Slot, i64)>,
+    peer_starts: LiteMap<ServerId, u64>,
     /// The least slot of a snapshot that a peer has asked for.
     asked: Slot,
 }
@@ -159,8 +158,11 @@ impl Server {
             Packet::TimeoutNow => process.give(Input::Campaign, around),
             Packet::Heartbeat { applied, doubt, votes } => {
                 process.fit.remove(&peer);
-                process.fit.extend((votes && doubt.is_none()).then_some((peer, (applied, around.now))));
-                process.host.hashes.disputed.extend(doubt.map(|it| (peer, it.slot.0)));
+                if let Some(doubt) = doubt {
+                    process.host.hashes.disputed.insert(peer, doubt.slot.0);
+                } else if votes {
+                    process.fit.insert(peer, (applied, around.now));
+                }
             }
             Packet::Hash(range, claim) => process.host.on_claim(peer, range, claim),
             Packet::SlowRead(read) => {
@@ -337,7 +339,8 @@ impl Process {
         let is_shared = around.setting.is_merged;
         let may_send =
             |slot| is_shared || disk.trust.vouches_for(slot) || around.variant.is(DISPUTED_STATE_SENT);
-        let Some((_, image)) = disk.images.range(least..).rfind(|(slot, _)| may_send(**slot)) else {
+        let Some((_, image)) = disk.images.iter().rfind(|(slot, _)| **slot >= least && may_send(**slot))
+        else {
             self.asked = least;
             return;
         };

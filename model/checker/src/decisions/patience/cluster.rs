@@ -1,7 +1,8 @@
 //! The servers of the model of patience, with their disks, timers and links.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use litemap::LiteMap;
 use spec::internal::timeouts::{self, Delays, Forwarded, Reachable, Verdict};
 use spec::{
     Command, Config, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Outcome, Paxos, Replica,
@@ -59,7 +60,7 @@ type Addressed = (ServerId, Message<u8>);
 struct Server {
     replica: Replica<u8>,
     /// When each runs out, and the deadline that it was armed for.
-    timers: BTreeMap<Timer, (i64, i64)>,
+    timers: LiteMap<Timer, (i64, i64)>,
     /// When all records so far will be durable.
     durable_at: i64,
     last_sync: i64,
@@ -71,7 +72,7 @@ struct Server {
     next_at_retry: Option<Slot>,
     forwarded: Option<Forwarded>,
     /// How often each request was forwarded, by its nonce.
-    copies: BTreeMap<u64, u32>,
+    copies: LiteMap<u64, u32>,
     /// The proposals of which a copy was lost.
     lost: BTreeSet<(ServerId, View, Slot)>,
 }
@@ -110,7 +111,7 @@ impl Cluster {
                 answers,
                 next_at_retry,
                 forwarded: None,
-                copies: BTreeMap::new(),
+                copies: LiteMap::new(),
                 lost,
             }
         });

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use litemap::LiteMap;
 use spec::Slot;
 
 use super::Liveness;
@@ -72,12 +73,14 @@ pub(super) fn violated(
 pub(super) struct Settled {
     /// Slots up to here are in a snapshot, which retains only their updates.
     base: Slot,
-    values: BTreeMap<Slot, Choice>,
+    values: LiteMap<Slot, Choice>,
 }
 
 impl Settled {
     pub(super) fn of(node: &Node) -> Self {
-        Self { base: node.replica.history().base(), values: node.facts.committed.iter().copied().collect() }
+        let mut values = LiteMap::new();
+        node.facts.committed.iter().for_each(|&(slot, value)| _ = values.insert(slot, value));
+        Self { base: node.replica.history().base(), values }
     }
 
     /// The first of these slots whose chosen value is missing.
@@ -96,6 +99,6 @@ impl Settled {
             false => scope.sessions().saturating_sub(most.into()),
         });
         scope.request(update).0.0 <= Slot(evicted)
-            || self.values.range(..=slot).any(|(_, held)| *held == value)
+            || self.values.iter().any(|(&at, &held)| at <= slot && held == value)
     }
 }

@@ -1,11 +1,10 @@
 //! Probes that show that a feature was used, and not only allowed by the bounds. They read only the acting server.
 
-use std::collections::BTreeSet;
-
 use spec::{Command, Message, Record, Role, Slot};
 
 use super::Probe;
 use crate::scope::features::IN_ONE_RUN;
+use crate::sort::distinct;
 use crate::state::NOW;
 use crate::step::Input;
 
@@ -33,8 +32,7 @@ pub const FEATURES: &[Probe] = &[
             let granted = was.replica.grant().map(|grant| grant.view);
             let promised = [disk.promised, is.replica.durable().promised];
             let views = votes.chain(attempted).chain(granted).chain(promised);
-            promised[0] < promised[1]
-                && views.filter(|view| view.number > 0).collect::<BTreeSet<_>>().len() >= 3
+            promised[0] < promised[1] && distinct(views.filter(|view| view.number > 0)).len() >= 3
         },
     },
     Probe {

@@ -1,6 +1,5 @@
 //! Collects global facts for the file's guards: other servers' promises and votes, chosen values and messages in flight.
 
-use std::collections::BTreeSet;
 use std::ops::Range;
 
 use spec::{Message, ServerId, Slot, View};
@@ -9,6 +8,7 @@ use super::abstraction::leading;
 use super::act::Act;
 use super::evidence::{Asked, Case, NO_VALUE, server, value, view};
 use super::{Machine, Verdict};
+use crate::sort::distinct;
 use crate::state::{Choice, Ghost, MessageRef, Node, Peer, State};
 
 /// A step of the whole system, as the guards see it.
@@ -132,8 +132,7 @@ impl Machine {
                         Message::Renew { view, round, .. } if view == of => Some(round),
                         _ => None,
                     });
-                let requested: BTreeSet<_> = requested.collect();
-                requested.into_iter().for_each(|at| case.is(true, "requested", [view(of), at]));
+                distinct(requested).into_iter().for_each(|at| case.is(true, "requested", [view(of), at]));
                 case
             }
             Act::Forget { view: of } => {
@@ -174,8 +173,8 @@ impl Machine {
             _ => None,
         });
         // The same value proposed again is the same proposal.
-        let others: BTreeSet<_> =
-            voted.map(|((.., value), _)| *value).chain(on_its_way).filter(|other| *other != what).collect();
+        let others =
+            distinct(voted.map(|((.., value), _)| *value).chain(on_its_way).filter(|other| *other != what));
         others.into_iter().for_each(|other| case.is(true, "proposed", [slot.0, view(of), value(other)]));
         if self.disks_fail {
             return case;
