@@ -98,16 +98,26 @@ impl<'a> Closer<'a> {
             let first = closure.silent.len();
             let (row, ghosts, observer) =
                 (self.rows.known_row(node), &mut self.ghosts, self.rows.system.observer());
-            let delivered = row.deliveries.iter().filter(|(message, _)| inbox.contains(*message));
-            let enabled = row.others.iter().filter(|(input, _)| self.inputs.contains(input));
-            let edges = delivered.map(|(_, edge)| edge).chain(enabled.filter_map(|(_, edge)| edge.as_ref()));
-            for edge in edges {
+            let mut add = |edge: &Edge| {
                 let mut ghost = context.set.ghost;
                 if !edge.unobserved {
                     let key = (ghost.0.index, std::ptr::from_ref(edge.step) as usize);
                     ghost = *ghosts.entry(key).or_insert_with(|| observer.advance(ghost, &node, edge.step));
                 }
                 closure.add(context, (from, row.class), edge, ghost);
+            };
+            // Plain loops, because a debug build does not inline a chain of filters.
+            for (message, edge) in &row.deliveries {
+                if inbox.contains(*message) {
+                    add(edge);
+                }
+            }
+            for (input, edge) in &row.others {
+                if let Some(edge) = edge
+                    && self.inputs.contains(input)
+                {
+                    add(edge);
+                }
             }
             for at in first..closure.silent.len() {
                 closure.silent[at].1 = self.place_of(closure.silent[at].0.result.node, closure);
