@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use model::exit::Exit;
 use model::internal::{step, story};
+use model::proof::prove::parallel;
 use model::tell::report::grouped;
 use model::variants::Description;
 use model_checker::internal::sampled::{Event, Kind, Run};
@@ -13,6 +14,17 @@ use serde_json::{Value, json};
 use super::Sampled;
 use crate::cmd::program;
 use crate::cmd::skip::Skipped;
+
+/// How many runs each thread takes before their results are looked at.
+const RUNS_AT_ONCE: usize = 50;
+
+/// What is kept of one run.
+struct Tally {
+    steps: usize,
+    batches: usize,
+    view_changes: usize,
+    failure: Option<(String, Value)>,
+}
 
 /// Which runs to take.
 pub(super) struct Runs<'a> {
@@ -25,22 +37,30 @@ pub(super) struct Runs<'a> {
 
 impl Runs<'_> {
     /// Takes the runs until one fails, or until `stop` gives the exit code to end with.
-    pub(super) fn sample(&self, stop: impl Fn() -> Option<Exit>) -> Sampled {
+    pub(super) fn sample(&self, threads: usize, stop: impl Fn() -> Option<Exit> + Sync) -> Sampled {
         let rules = self.variant.map(RuleSet::from).unwrap_or_default();
         let skipped: Vec<_> = self.skipped.names().collect();
         let (mut runs, mut steps, mut batches, mut view_changes) = (0, 0, 0, 0);
         let (mut stopped, mut failure) = (None, None);
-        for number in self.numbers.clone() {
-            stopped = stop();
-            if stopped.is_some() || failure.is_some() {
-                break;
+        let take = |&number: &u64| match stop() {
+            Some(exit) => Err(exit),
+            None => {
+                Ok(self.tally(number, &Run::take(self.kind, rules, Random::new(self.seed, number), &skipped)))
             }
-            let run = Run::take(self.kind, rules, Random::new(self.seed, number), &skipped);
-            (runs, steps) = (runs + 1, steps + run.steps.len());
-            batches += run.steps.iter().filter(|it| matches!(it.event, Event::Batch(_))).count();
-            view_changes +=
-                run.steps.iter().filter(|it| run.setting.timely.contains(it.server) && it.attempts()).count();
-            failure = self.failure(number, &run);
+        };
+        let mut numbers = self.numbers.clone();
+        // The runs are counted in their order, so that the result is the same for any number of threads.
+        'runs: while !numbers.is_empty() {
+            let next: Vec<_> = numbers.by_ref().take(RUNS_AT_ONCE * threads.max(1)).collect();
+            for taken in parallel(&next, threads, take) {
+                let Ok(tally) = taken.map_err(|exit| stopped = Some(exit)) else { break 'runs };
+                (runs, steps) = (runs + 1, steps + tally.steps);
+                (batches, view_changes) = (batches + tally.batches, view_changes + tally.view_changes);
+                failure = tally.failure;
+                if failure.is_some() {
+                    break 'runs;
+                }
+            }
         }
         let passed = if self.variant.is_some() { Exit::Survived } else { Exit::Done };
         let (exit, text) = match (&failure, self.kind) {
@@ -86,6 +106,18 @@ impl Runs<'_> {
     /// The option that asks for these runs.
     pub(super) fn option(&self) -> &'static str {
         if self.kind == Kind::Long { "--long" } else { "--timely-quorum" }
+    }
+
+    fn tally(&self, number: u64, run: &Run) -> Tally {
+        let steps = || run.steps.iter();
+        Tally {
+            steps: run.steps.len(),
+            batches: steps().filter(|it| matches!(it.event, Event::Batch(_))).count(),
+            view_changes: steps()
+                .filter(|it| run.setting.timely.contains(it.server) && it.attempts())
+                .count(),
+            failure: self.failure(number, run),
+        }
     }
 
     /// A run that has failed, as text and as JSON.
