@@ -87,6 +87,19 @@ fn a_gap_is_a_planned_scope_and_none_of_the_default_check() {
 }
 
 #[test]
+fn the_default_check_has_progress_in_each_of_its_scopes_where_a_variant_gets_stuck() {
+    let listed: Vec<_> = include_str!("../src/cmd/check/with_progress.txt").lines().collect();
+    let default: Vec<_> =
+        scope::table().chain(generated::planned()).filter(|it| !it.large).map(|it| it.name).collect();
+    for name in &listed {
+        assert!(default.contains(name), "{name} is no scope of the default check");
+    }
+    for variant in variants::catalog().filter(|it| it.falls == Some("recoverability")) {
+        assert!(listed.contains(&variant.scope) || !default.contains(&variant.scope), "{}", variant.name);
+    }
+}
+
+#[test]
 fn a_name_lists_its_features_in_any_order_and_each_at_most_twice() {
     assert_eq!(named("swap-rival-lost-lease-lost").name, "swap-rival-lease-lost-lost");
     for wrong in ["swap", "swap-two-lost", "swap-one-", "swap-one-lost-lost-lost", "two-one-learner"] {

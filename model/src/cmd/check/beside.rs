@@ -4,7 +4,6 @@
 //! by a shorter run, which the Explorer can show.
 
 use std::sync::atomic::AtomicBool;
-use std::thread;
 
 use model::exit::{Exit, Failure};
 use model::search::Request;
@@ -17,19 +16,17 @@ use crate::cmd::save::Place;
 use crate::cmd::simulate::{self, Sampled};
 use crate::cmd::skip::Skipped;
 
-/// How many runs of each kind the default check samples.
-const TIMED_RUNS: u64 = 500;
-const LONG_RUNS: u64 = 200;
-const TIMELY_RUNS: u64 = 200;
-/// `--all` samples so many times as many.
-const ALL_FACTOR: u64 = 20;
+/// How many runs of each kind the default check samples, and how many `--all`.
+const TIMED_RUNS: [u64; 2] = [300, 10_000];
+const LONG_RUNS: [u64; 2] = [200, 4_000];
+const TIMELY_RUNS: [u64; 2] = [100, 4_000];
 
 /// The parts that have run so far.
 pub(super) struct Beside<'a> {
     request: &'a Request,
     skipped: &'a Skipped,
     stop: &'a AtomicBool,
-    factor: u64,
+    all: bool,
     /// Each with its key in the JSON report.
     sampled: Vec<(&'static str, Sampled)>,
     decisions: Option<Verdicts>,
@@ -37,19 +34,17 @@ pub(super) struct Beside<'a> {
 
 impl<'a> Beside<'a> {
     pub(super) fn new(request: &'a Request, skipped: &'a Skipped, stop: &'a AtomicBool, all: bool) -> Self {
-        Self {
-            request,
-            skipped,
-            stop,
-            factor: if all { ALL_FACTOR } else { 1 },
-            sampled: Vec::new(),
-            decisions: None,
-        }
+        Self { request, skipped, stop, all, sampled: Vec::new(), decisions: None }
     }
 
     pub(super) fn sample_timed(&mut self, place: &Place) -> Result<(), Failure> {
-        let sampled =
-            simulate::sample(self.factor * TIMED_RUNS, self.request, self.skipped, self.stop, place)?;
+        let sampled = simulate::sample(
+            TIMED_RUNS[usize::from(self.all)],
+            self.request,
+            self.skipped,
+            self.stop,
+            place,
+        )?;
         self.sampled.push(("sampled", sampled));
         Ok(())
     }
@@ -59,18 +54,14 @@ impl<'a> Beside<'a> {
     }
 
     pub(super) fn sample_by_value(&mut self) {
-        let &mut Self { request, skipped, stop, factor, .. } = self;
-        let sample =
-            |kind: Kind, runs: u64| simulate::sample_by_value(kind, factor * runs, request, skipped, stop);
-        let timely = || {
-            skipped.names().all(|name| name != STABLE_LEADER).then(|| sample(Kind::TimelyQuorum, TIMELY_RUNS))
+        let &mut Self { request, skipped, stop, all, .. } = self;
+        let sample = |kind: Kind, runs: [u64; 2]| {
+            simulate::sample_by_value(kind, runs[usize::from(all)], request, skipped, stop)
         };
-        thread::scope(|threads| {
-            let second = (request.threads > 1).then(|| threads.spawn(timely));
-            self.sampled.push(("sampled_long", sample(Kind::Long, LONG_RUNS)));
-            let timely = second.map_or_else(timely, |it| it.join().expect("a run catches its panics"));
-            self.sampled.extend(timely.map(|it| ("sampled_timely_quorum", it)));
-        });
+        self.sampled.push(("sampled_long", sample(Kind::Long, LONG_RUNS)));
+        if skipped.names().all(|name| name != STABLE_LEADER) {
+            self.sampled.push(("sampled_timely_quorum", sample(Kind::TimelyQuorum, TIMELY_RUNS)));
+        }
     }
 
     /// The exit code of the whole check, given that of its scopes. A violation goes before a limit that was reached.

@@ -89,6 +89,7 @@ pub(super) fn explore(
         .args(request.memory_bytes.map(|bytes| format!("--max-memory={}", gibibytes(bytes))))
         .args((request.reductions == Reductions::OFF).then_some("--no-reductions"))
         .args(skipped.options())
+        .args((!scope.recovery).then_some("--skip=progress"))
         .stdout(Stdio::piped())
         .spawn()
         .ok()?;
