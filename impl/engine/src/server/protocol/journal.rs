@@ -24,10 +24,12 @@ use crate::trace::Recorder;
 
 /// Maximum records buffered while no message is waiting for them.
 const UNSYNCED_RECORDS_MAX: usize = 1024;
-/// A leader's syncs of at least this many records run in the background, and a follower's of this many bytes. A follower has little
-/// to do meanwhile, so two switches of threads would cost it more than they gain.
-const OVERLAPPED_RECORDS_MIN: usize = 8;
-const OVERLAPPED_BYTES_MIN: usize = 512 << 10;
+/// A leader's batch of so many records or bytes is synced in the background. So is the next batch, which is often only the first of
+/// many requests.
+const LARGE_RECORDS_MIN: usize = 8;
+const LARGE_BYTES_MIN: usize = 8 << 10;
+/// A follower has little to do during a sync, so below this size two switches of threads would cost more than they gain.
+const FOLLOWER_OVERLAPPED_BYTES_MIN: usize = 512 << 10;
 /// After a sync that took this long, so many more run in the background. It is fixed by what a read under a lease may wait.
 const SLOW_SYNC: Span = millis(3);
 const SYNCS_AFTER_SLOW: u8 = 8;
@@ -61,6 +63,8 @@ pub(crate) struct Journal<D> {
     full_until: Option<LocalTime>,
     /// How many fast syncs it takes until small batches are synced inline.
     distrust: u8,
+    /// Whether the last batch was large.
+    was_large: bool,
     /// When the last sync began and ended.
     last_sync: (LocalTime, LocalTime),
     /// Since when the storage has been preparing for the next sync.
@@ -112,6 +116,7 @@ impl<D: Storage> Journal<D> {
             spare: Vec::new(),
             full_until: None,
             distrust: 0,
+            was_large: false,
             last_sync: (LocalTime(0), LocalTime(0)),
             preparing_since: None,
             counts: Counts::default(),
@@ -237,9 +242,11 @@ impl<D: Storage> Journal<D> {
             self.preparing_since = preparing_since.or(Some(now));
             return Ok(Begun::Nothing);
         }
-        let is_large = self.unsynced >= OVERLAPPED_RECORDS_MIN
-            && (leads || self.storage.buffered_bytes() >= OVERLAPPED_BYTES_MIN);
-        let overlaps = is_large || self.distrust > 0;
+        let bytes = self.storage.buffered_bytes();
+        let is_large = self.unsynced >= LARGE_RECORDS_MIN || bytes >= LARGE_BYTES_MIN;
+        let was_large = mem::replace(&mut self.was_large, is_large);
+        let is_busy = if leads { is_large || was_large } else { bytes >= FOLLOWER_OVERLAPPED_BYTES_MIN };
+        let overlaps = is_busy || self.distrust > 0;
         match self.note_settings().and_then(|()| self.storage.begin_sync(overlaps)) {
             Err(StorageError::Full(reason)) => {
                 let was_full = self.full_until.replace(now + TRY_EVERY).is_some();
@@ -310,6 +317,7 @@ mod tests {
     struct Quick {
         noted: Option<Settings>,
         overlaps: bool,
+        bytes: usize,
     }
 
     impl Storage for Quick {
@@ -330,7 +338,7 @@ mod tests {
         }
 
         fn buffered_bytes(&self) -> usize {
-            0
+            self.bytes
         }
 
         fn begin_snapshot(&mut self, _: u16, _: Content) {}
@@ -389,6 +397,22 @@ mod tests {
             append(&mut journal, 2 * UNSYNCED_RECORDS_MAX);
             assert!(matches!(journal.begin_sync(LocalTime(0), leads), Ok(Begun::Sync)));
             assert_eq!(journal.storage().overlaps, overlaps);
+        }
+    }
+
+    #[test]
+    fn a_leader_syncs_a_large_batch_and_the_next_in_the_background() {
+        for large in [(100, 1_000), (1, 30_000)] {
+            let (mut journal, small) = (Journal::new(Quick::default()), (2, 300));
+            let overlapped = [small, large, small, small].map(|(records, bytes)| {
+                append(&mut journal, records);
+                journal.storage().bytes = bytes;
+                journal.hold(accept(1));
+                journal.begin_sync(LocalTime(0), true).unwrap();
+                journal.end_sync().unwrap();
+                journal.storage().overlaps
+            });
+            assert_eq!(overlapped, [false, true, true, false], "{large:?}");
         }
     }
 
