@@ -23,7 +23,7 @@ use leasehold_transport::Waker;
 use spec::{Command, ServerId, Slot};
 use tokio::sync::oneshot;
 
-use inbox::Inbox;
+use inbox::{Call, Inbox};
 pub(crate) use inbox::{LocalRequest, Requests};
 pub(crate) use wakeups::Wakeups;
 
@@ -79,27 +79,27 @@ impl Handle {
     /// Many updates can be in flight, and they may be applied in any order. To order two, await the first before proposing the
     /// second.
     pub fn propose(&self, update: impl Into<Vec<u8>>) -> Pending<Applied> {
-        self.begin(update.into(), allowance::of_update, || NodeError::OutcomeUnknown, LocalRequest::Propose)
+        self.begin(&update.into(), allowance::of_update, || NodeError::OutcomeUnknown, Call::Propose)
     }
 
     /// Queries the state machine. The response reflects every update acknowledged by any server before the call: it comes from
     /// the leader, to which this server forwards the query if necessary.
     pub fn read(&self, query: impl Into<Vec<u8>>) -> Pending<Vec<u8>> {
-        self.begin(query.into(), allowance::of_query, || NodeError::Stopped, LocalRequest::Read)
+        self.begin(&query.into(), allowance::of_query, || NodeError::Stopped, Call::Read)
     }
 
     fn begin<T: Send + 'static>(
         &self,
-        bytes: Vec<u8>,
+        bytes: &[u8],
         allowance: fn(&[u8]) -> usize,
         if_stopped: fn() -> NodeError,
-        request: impl FnOnce(u16, Payload, Done<T>) -> LocalRequest,
+        call: fn(Done<T>) -> Call,
     ) -> Pending<T> {
         let (done, answer) = oneshot::channel();
-        if bytes.len() > REQUEST_BYTES_MAX && bytes.len() > REQUEST_BYTES_MAX + allowance(&bytes) {
+        if bytes.len() > REQUEST_BYTES_MAX && bytes.len() > REQUEST_BYTES_MAX + allowance(bytes) {
             let _ = done.send(Err(NodeError::TooLong { bytes: bytes.len(), max: REQUEST_BYTES_MAX }));
         } else {
-            self.send(request(self.group, bytes.into(), done));
+            self.inbox.call(self.group, bytes, call(done));
         }
         self.pending(answer, if_stopped)
     }
@@ -211,7 +211,7 @@ impl Groups for Handle {
     }
 
     fn read_any(&self, group: u16, question: Vec<u8>) -> Pending<Vec<u8>> {
-        self.group(group).begin(question, allowance::of_query, || NodeError::Stopped, LocalRequest::ReadStale)
+        self.group(group).begin(&question, allowance::of_query, || NodeError::Stopped, Call::ReadStale)
     }
 
     async fn pause(&self, length: Duration) {

@@ -2,6 +2,7 @@
 //! that wakes it.
 
 use std::fmt;
+use std::ops::Range;
 use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -16,6 +17,11 @@ use spec::{Command, ServerId, Slot};
 const BYTES_MAX: usize = 64 << 20;
 /// About what a request and its response channel take besides the payload.
 const OVERHEAD_BYTES: usize = 256;
+/// Payloads up to this size cross in one buffer, and the server's thread allocates them. That thread frees them too, and an allocator
+/// is slow if many blocks pass between threads.
+const SHORT_BYTES_MAX: usize = 1 << 10;
+/// After a burst, each buffer shrinks to this size.
+const KEPT_BYTES_MAX: usize = 512 << 10;
 
 /// A request to the server's thread, addressed to one of its groups.
 pub(crate) enum LocalRequest {
@@ -31,48 +37,96 @@ pub(crate) enum LocalRequest {
     Stop,
 }
 
+/// What is to be done with a payload, and where the result goes.
+pub(super) enum Call {
+    Propose(Done<Applied>),
+    Read(Done<Vec<u8>>),
+    ReadStale(Done<Vec<u8>>),
+}
+
+impl Call {
+    fn into_request(self, group: u16, payload: Payload) -> LocalRequest {
+        match self {
+            Self::Propose(done) => LocalRequest::Propose(group, payload, done),
+            Self::Read(done) => LocalRequest::Read(group, payload, done),
+            Self::ReadStale(done) => LocalRequest::ReadStale(group, payload, done),
+        }
+    }
+
+    fn refuse(self) {
+        match self {
+            Self::Propose(done) => _ = done.send(Err(NodeError::Busy)),
+            Self::Read(done) | Self::ReadStale(done) => _ = done.send(Err(NodeError::Busy)),
+        }
+    }
+}
+
 /// The handles' end of the queue.
 pub(super) struct Inbox {
-    queue: Mutex<Queue>,
+    /// None once the server has ended.
+    queue: Mutex<Option<Queue>>,
     pub(super) waker: Waker,
 }
 
 #[derive(Default)]
 struct Queue {
-    requests: Vec<LocalRequest>,
+    entries: Vec<Entry>,
+    short_payloads: Vec<u8>,
     bytes: usize,
-    is_closed: bool,
+}
+
+enum Entry {
+    Whole(LocalRequest),
+    /// With the place of its payload in [`Queue::short_payloads`].
+    Short(u16, Range<usize>, Call),
 }
 
 /// The server's end of the queue. Once it is dropped, so is every request, which the waiting caller notices.
-pub(crate) struct Requests(Arc<Inbox>);
+pub(crate) struct Requests {
+    inbox: Arc<Inbox>,
+    /// The queue that was taken last. The handles get its buffers next.
+    taken: Queue,
+}
 
 impl Inbox {
     pub(super) fn open(waker: Waker) -> (Arc<Self>, Requests) {
-        let inbox = Arc::new(Self { queue: Mutex::default(), waker });
-        (Arc::clone(&inbox), Requests(inbox))
+        let inbox = Arc::new(Self { queue: Mutex::new(Some(Queue::default())), waker });
+        (Arc::clone(&inbox), Requests { inbox, taken: Queue::default() })
     }
 
-    fn lock(&self) -> MutexGuard<'_, Queue> {
+    fn lock(&self) -> MutexGuard<'_, Option<Queue>> {
         self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn send(&self, request: LocalRequest) {
-        use LocalRequest::{Propose, Read, ReadStale};
-        let mut queue = self.lock();
-        let is_full = queue.bytes >= BYTES_MAX;
-        match request {
-            _ if queue.is_closed => return,
-            Propose(.., done) if is_full => return drop(done.send(Err(NodeError::Busy))),
-            Read(.., done) | ReadStale(.., done) if is_full => return drop(done.send(Err(NodeError::Busy))),
-            Propose(_, ref payload, _) | Read(_, ref payload, _) | ReadStale(_, ref payload, _) => {
-                queue.bytes += OVERHEAD_BYTES + payload.0.len();
+    /// Queues an update or a read, unless the queue is full.
+    pub(super) fn call(&self, group: u16, payload: &[u8], call: Call) {
+        let long = (payload.len() > SHORT_BYTES_MAX).then(|| Payload::from(payload));
+        self.push_with(|queue| {
+            if queue.bytes >= BYTES_MAX {
+                return call.refuse();
             }
-            _ => {}
-        }
-        queue.requests.push(request);
-        if queue.requests.len() == 1 {
-            drop(queue);
+            queue.bytes += OVERHEAD_BYTES + payload.len();
+            queue.entries.push(if let Some(long) = long {
+                Entry::Whole(call.into_request(group, long))
+            } else {
+                let start = queue.short_payloads.len();
+                queue.short_payloads.extend_from_slice(payload);
+                Entry::Short(group, start..start + payload.len(), call)
+            });
+        });
+    }
+
+    /// Queues a request that has no payload.
+    pub(super) fn send(&self, request: LocalRequest) {
+        self.push_with(|queue| queue.entries.push(Entry::Whole(request)));
+    }
+
+    fn push_with(&self, push: impl FnOnce(&mut Queue)) {
+        let is_first = self.lock().as_mut().is_some_and(|queue| {
+            push(queue);
+            queue.entries.len() == 1
+        });
+        if is_first {
             self.waker.wake();
         }
     }
@@ -85,17 +139,24 @@ impl fmt::Debug for Inbox {
 }
 
 impl Requests {
-    pub(crate) fn take(&self) -> Vec<LocalRequest> {
-        let mut queue = self.0.lock();
-        queue.bytes = 0;
-        std::mem::take(&mut queue.requests)
+    pub(crate) fn take(&mut self) -> impl ExactSizeIterator<Item = LocalRequest> {
+        let Self { inbox, taken } = self;
+        taken.bytes = 0;
+        taken.short_payloads.clear();
+        taken.short_payloads.shrink_to(KEPT_BYTES_MAX);
+        taken.entries.shrink_to(KEPT_BYTES_MAX / size_of::<Entry>());
+        std::mem::swap(inbox.lock().as_mut().expect("only `drop` closes the queue"), taken);
+        taken.entries.drain(..).map(|entry| match entry {
+            Entry::Whole(request) => request,
+            Entry::Short(group, place, call) => call.into_request(group, taken.short_payloads[place].into()),
+        })
     }
 }
 
 impl Drop for Requests {
     fn drop(&mut self) {
-        self.0.lock().is_closed = true;
-        self.take();
+        // Dropping a request wakes its caller, which must not happen under the lock.
+        self.taken = self.inbox.lock().take().unwrap_or_default();
     }
 }
 
@@ -112,14 +173,32 @@ mod tests {
 
     #[test]
     fn a_full_inbox_refuses_updates_and_reads_but_takes_the_request_to_stop() {
-        let (handle, requests) = handle();
-        let _queued: Vec<_> = (0..128).map(|_| handle.propose(vec![0; BYTES_MAX / 128])).collect();
-        let (update, read) = (handle.propose("a"), handle.read("a"));
-        handle.send(LocalRequest::Stop);
-        assert_eq!(requests.take().len(), 129);
-        assert_eq!((update.wait(), read.wait()), (Err(NodeError::Busy), Err(NodeError::Busy)));
-        let _next = handle.propose("a");
-        assert_eq!(requests.take().len(), 1);
+        let (handle, mut requests) = handle();
+        for (count, bytes) in [(128, 512 << 10), (65_536, 768)] {
+            let _queued: Vec<_> = (0..count).map(|_| handle.propose(vec![0; bytes])).collect();
+            let (update, read) = (handle.propose("a"), handle.read("a"));
+            handle.send(LocalRequest::Stop);
+            assert_eq!(requests.take().len(), count + 1);
+            assert_eq!((update.wait(), read.wait()), (Err(NodeError::Busy), Err(NodeError::Busy)));
+            let _next = handle.propose("a");
+            assert_eq!(requests.take().len(), 1);
+        }
+    }
+
+    #[test]
+    fn short_and_long_payloads_leave_the_inbox_whole_and_in_order() {
+        let (handle, mut requests) = handle();
+        for first in 0..3_u8 {
+            let sizes = [3, 0, SHORT_BYTES_MAX + 1, SHORT_BYTES_MAX, 1];
+            let sent: Vec<_> = (first..).zip(sizes).map(|(it, size)| (it.into(), vec![it; size])).collect();
+            let _calls: Vec<_> =
+                sent.iter().map(|(group, it)| handle.group(*group).propose(&it[..])).collect();
+            let taken = requests.take().map(|request| match request {
+                LocalRequest::Propose(group, payload, _) => (group, payload.0.to_vec()),
+                _ => panic!("only updates were sent"),
+            });
+            assert_eq!(taken.collect::<Vec<_>>(), sent);
+        }
     }
 
     #[test]

@@ -19,8 +19,10 @@ pub(crate) struct Wakeups(Mutex<State>);
 struct State {
     /// The callers whose results are set, and that nobody has woken yet.
     held: VecDeque<Arc<Wrapped>>,
-    /// Since when callers are held. While this is none, the next caller is woken at once.
+    /// Since when callers are held. While this is none, a result outside [`Wakeups::after`] wakes its caller at once.
     since: Option<Instant>,
+    /// Whether the server is setting results. A caller that relayed meanwhile would make the server wake the next, and so on.
+    is_setting: bool,
     is_closed: bool,
 }
 
@@ -37,11 +39,12 @@ impl Wakeups {
 
     /// Wakes the first caller only after `set_results`. Otherwise that caller could take this thread's processor after each result.
     pub(crate) fn after<T>(&self, set_results: impl FnOnce() -> T) -> T {
-        self.lock().since.get_or_insert_with(Instant::now);
+        self.lock().is_setting = true;
         let returned = set_results();
         let mut state = self.lock();
+        state.is_setting = false;
         let first = state.held.pop_front();
-        state.since.take_if(|_| first.is_none());
+        state.since = first.as_ref().map(|_| state.since.unwrap_or_else(Instant::now));
         drop(state);
         first.into_iter().for_each(|wrapped| wrapped.caller.wake_by_ref());
         returned
@@ -50,6 +53,9 @@ impl Wakeups {
     /// Every caller does this when it takes its result.
     pub(super) fn wake_all(&self) {
         let mut state = self.lock();
+        if state.is_setting && !state.is_closed {
+            return;
+        }
         let held = std::mem::take(&mut state.held);
         state.since = None;
         drop(state);
@@ -91,7 +97,7 @@ impl Wake for Wrapped {
 
     fn wake_by_ref(self: &Arc<Self>) {
         let mut state = self.wakeups.lock();
-        if state.since.is_some() && !state.is_closed {
+        if (state.is_setting || state.since.is_some()) && !state.is_closed {
             return state.held.push_back(Arc::clone(self));
         }
         state.since = Some(Instant::now());
@@ -128,7 +134,9 @@ mod tests {
             let set_three = || (0..3).for_each(|_| wakeups.wrap(&Arc::clone(&counter).into()).wake());
             let woken = || counter.0.swap(0, SeqCst);
             wakeups.after(|| {
+                wakeups.wake_all(); // A caller takes the result of an earlier step.
                 set_three();
+                wakeups.wake_all();
                 assert_eq!(woken(), 0);
             });
             assert_eq!(woken(), 1);
@@ -138,5 +146,17 @@ mod tests {
             set_three();
             assert_eq!(woken(), woken_at_once);
         }
+    }
+
+    #[test]
+    fn a_server_that_panics_while_it_sets_results_wakes_their_callers() {
+        let (wakeups, counter) = (Arc::new(Wakeups::default()), Arc::new(Counter::default()));
+        let step = || {
+            wakeups.wrap(&Arc::clone(&counter).into()).wake();
+            panic!("in a step")
+        };
+        std::panic::catch_unwind(|| wakeups.after::<()>(step)).unwrap_err();
+        wakeups.close();
+        assert_eq!(counter.0.load(SeqCst), 1);
     }
 }
