@@ -36,6 +36,12 @@ fn long_runs_pass_with_batches_and_thousands_of_steps_each() {
 }
 
 #[test]
+fn long_runs_give_the_same_result_with_any_number_of_threads() {
+    let [one, three] = [1, 3].map(|it| model(&format!("simulate --long --seed 7 --walks 4 --threads {it}")));
+    assert_eq!((one.0, &one), (Some(0), &three));
+}
+
+#[test]
 fn the_oracle_of_long_runs_tells_the_harm_of_broken_rules() {
     for (options, property) in [
         (
