@@ -48,12 +48,18 @@ fn config(calls: Calls) -> Config {
         broadcast_submitted_on_append: Some(calls == Calls::Grouped),
         ..Config::default()
     };
+    // The policy says only how often the state machine is asked whether a snapshot is due. The entries that are kept spare a
+    // follower that lags a little from being sent the snapshot.
     match calls {
-        // A message must be answered within a heartbeat. The default of 300 such entries is too many for that.
-        Calls::Grouped => Config { max_payload_entries: 2 * ENTRIES_IN_FLIGHT as u64, ..config },
-        // With the defaults, a server would take many snapshots a second, and send one to a follower that lags for 10 ms.
+        Calls::Grouped => Config {
+            // A message must be answered within a heartbeat. The default of 300 such entries is too many for that.
+            max_payload_entries: 2 * ENTRIES_IN_FLIGHT as u64,
+            snapshot_policy: SnapshotPolicy::LogsSinceLast(50),
+            max_in_snapshot_log_to_keep: 100,
+            ..config
+        },
         Calls::Single => Config {
-            snapshot_policy: SnapshotPolicy::LogsSinceLast(100_000),
+            snapshot_policy: SnapshotPolicy::LogsSinceLast(10_000),
             max_in_snapshot_log_to_keep: 20_000,
             ..config
         },

@@ -14,16 +14,26 @@ use crate::map::{Map, SharedMap};
 
 pub(super) type Snapshot = SnapshotOf<Types, Bytes>;
 
+/// A snapshot waits until the log has grown by this much, and by the size of the last snapshot. openraft's policy counts only
+/// entries, so large entries would fill so much memory that page faults took a quarter of the servers' time.
+const SNAPSHOT_AFTER_BYTES: usize = 16 << 20;
+
 pub(super) struct Machine {
     map: SharedMap,
     /// The last entry and the last membership that were applied.
     applied: SnapshotMetaOf<Types>,
     latest: LatestSnapshot,
+    bytes_since_snapshot: usize,
 }
 
 impl Machine {
     pub(super) fn new(map: SharedMap) -> Self {
-        Self { map, applied: SnapshotMetaOf::<Types>::default(), latest: LatestSnapshot::default() }
+        Self {
+            map,
+            applied: SnapshotMetaOf::<Types>::default(),
+            latest: LatestSnapshot::default(),
+            bytes_since_snapshot: 0,
+        }
     }
 }
 
@@ -78,7 +88,10 @@ impl RaftStateMachine<Types> for Machine {
             self.applied.last_log_id = Some(entry.log_id);
             match entry.payload {
                 EntryPayload::Blank => {}
-                EntryPayload::Normal(updates) => self.map.lock().apply(&updates.0),
+                EntryPayload::Normal(updates) => {
+                    self.bytes_since_snapshot += updates.0.len();
+                    self.map.lock().apply(&updates.0);
+                }
                 EntryPayload::Membership(membership) => {
                     self.applied.last_membership = StoredMembership::new(Some(entry.log_id), membership);
                 }
@@ -90,7 +103,14 @@ impl RaftStateMachine<Types> for Machine {
         Ok(())
     }
 
+    async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<SnapshotBuilder> {
+        let last_bytes = self.latest.lock().as_ref().map_or(0, |latest| latest.snapshot.len());
+        let is_due = self.bytes_since_snapshot >= last_bytes.max(SNAPSHOT_AFTER_BYTES);
+        if force || is_due { Some(self.get_snapshot_builder().await) } else { None }
+    }
+
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
+        self.bytes_since_snapshot = 0;
         SnapshotBuilder {
             map: self.map.lock().clone(),
             meta: self.applied.clone(),
