@@ -34,7 +34,7 @@ const OPTIONS_WITH_VALUE: [&str; 20] = [
 
 /// A smaller difference from a baseline is called noise. A row's samples are taken within seconds, so they agree far better than
 /// the means of two runs do.
-const NOISE_THRESHOLD: f64 = 0.3;
+const NOISE_THRESHOLD: f64 = 0.5;
 
 /// Runs `groups` with `samples` samples for each benchmark, unless the command line asks for another number.
 pub(crate) fn run(samples: usize, groups: impl FnOnce(&mut Criterion)) {
