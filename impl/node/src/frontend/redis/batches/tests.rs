@@ -13,8 +13,9 @@ use crate::handle::LocalRequest;
 /// Batches for two groups, whose stores get `first` before anything else. Requests that `is_lost` picks are never answered.
 fn batches(first: Vec<Change>, mut is_lost: impl FnMut(GroupId) -> bool + Send + 'static) -> Arc<Batches> {
     let mut udp = Udp::bind("127.0.0.1:0".parse().unwrap()).unwrap();
-    let (handle, requests) = Handle::new(0, udp.waker());
-    let taken = std::iter::from_fn(move || udp.wait(None).ok().map(|()| requests.take())).flatten();
+    let (handle, mut requests) = Handle::new(0, udp.waker());
+    let taken =
+        std::iter::from_fn(move || udp.wait(None).ok().map(|()| Vec::from_iter(requests.take()))).flatten();
     thread::spawn(move || {
         let (mut stores, mut slot, mut lost) =
             ([0, 1].map(|group| Store::shard(group, 2)), Slot(1), Vec::new());
@@ -95,7 +96,7 @@ fn full_batches_fill_the_window_and_others_wait() {
     for (requests, bytes, expected) in [(90, 10_000, 6), (20, 10_000, 4), (600, 1, 4), (90, 1, UNDER_WAY_MAX)]
     {
         let waker = Udp::bind("127.0.0.1:0".parse().unwrap()).unwrap().waker();
-        let (handle, taken) = Handle::new(0, waker);
+        let (handle, mut taken) = Handle::new(0, waker);
         let batches = Batches::new(Router::new(handle, 2), 5 * BYTES_MAX);
         run(async {
             for _ in 0..requests {
