@@ -94,6 +94,13 @@ fn a_slow_sync_that_has_ended_does_not_put_off_the_election() {
     run_store(&Plan::of_seed(91_040).with_shards()).unwrap_or_else(|report| panic!("{report}"));
 }
 
+/// In this run the leader's disk hangs while its link to one follower is cut.
+#[needs::long]
+#[test]
+fn a_leader_with_a_hung_disk_does_not_hold_up_a_quorum_that_it_cannot_reach() {
+    run_ledger(Plan::of_seed(317_687_908), false).unwrap_or_else(|report| panic!("{report}"));
+}
+
 #[needs::long]
 #[test]
 fn a_run_follows_from_its_seed() {

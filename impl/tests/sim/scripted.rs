@@ -188,6 +188,22 @@ fn updates_go_on_while_the_disk_of_the_leader_or_a_follower_hangs_for_a_while() 
 }
 
 #[test]
+fn a_leader_whose_disk_hangs_is_replaced_if_only_the_followers_have_a_quorum() {
+    let mut world = calm(10_000);
+    run_until(&mut world, 4_500);
+    let leader = world.leader.expect("somebody leads");
+    // After a slow sync the next runs in the background, and so the leader goes on renewing its lease.
+    world.servers[leader].hardware.borrow_mut().every_sync = Some(millis(5));
+    run_until(&mut world, 5_000);
+    let (until, ends) = (millis(9_000).0, [leader, (leader + 1) % 3].map(|it| world.addresses[it]));
+    world.servers[leader].hardware.borrow_mut().hangs_until = until;
+    world.links.cut((ends[0], ends[1]), until, Fault::Deaf);
+    world.links.cut((ends[1], ends[0]), until, Fault::Deaf);
+    let findings = world.run().unwrap_or_else(|report| panic!("{report}"));
+    assert!(findings.leader_changes > 0, "{findings:?}");
+}
+
+#[test]
 fn a_server_whose_background_sync_hangs_says_so_and_is_counted_as_down() {
     let mut world = with_one_client(2_000); // With many updates its buffer would fill, and block its thread.
     let leader = world.leader.expect("somebody leads");

@@ -54,6 +54,8 @@ pub struct Delays {
     pub overdue: Span,
     /// Who can answer.
     pub reachable: Vec<Reachable>,
+    /// How long this server's last finished sync took.
+    pub finished_sync: Span,
     /// The members that a leader has [`skipped`], and so cannot expect votes from.
     pub skipped: ServerSet,
     /// See [`forwarded`].
@@ -90,7 +92,11 @@ pub fn decide(replica: &Replica<impl Value, impl Rules>, timer: Timer, delays: &
     let config = replica.config();
     match (timer, replica.role()) {
         (Timer::Renew, Role::Leading(leading)) => {
-            let Some(patience) = for_quorum(replica, Phase::Two, delays, |_| true) else {
+            let sync = |it: &Reachable| {
+                let is_own = it.server == config.me;
+                if is_own && may_hold_up_others(replica, delays) { delays.finished_sync } else { it.sync }
+            };
+            let Some(patience) = for_quorum(replica, Phase::Two, delays, sync) else {
                 return Verdict::Expire;
             };
             let is_arriving = leading.idle_renewals > 0 && !delays.proposal_arrives_at.is_empty();
@@ -188,6 +194,17 @@ pub fn resigns_for_clock(replica: &Replica<impl Value, impl Rules>, outrun_by: S
         && replica.rules().is_quorum(&replica.epoch().membership, Phase::One, outrun_by)
 }
 
+/// Whether the other voters may have a quorum that this leader cannot see, because one of them is out of its reach. The leader then
+/// allows only for its last finished sync, or its lease would keep that quorum from electing for as long as its disk hangs. With no
+/// allowance at all, a slow server that every quorum needs would be elected and resign for ever.
+fn may_hold_up_others(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> bool {
+    let membership = &replica.epoch().membership;
+    let mut others = membership.voters;
+    others.remove(replica.config().me);
+    others.iter().any(|voter| delays.reachable.iter().all(|it| it.server != voter))
+        && [Phase::One, Phase::Two].iter().all(|&phase| replica.rules().is_quorum(membership, phase, others))
+}
+
 fn awaits_leader(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> bool {
     let (timeout, promised) = (replica.config().election_timeout, replica.durable().promised);
     let waited = Span(timeout.0.saturating_add(delays.overdue.0));
@@ -199,7 +216,8 @@ fn awaits_leader(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> 
         is_electing
             && it.disk_idle_for.min(waited).0 <= delays.report_age_max.0.saturating_add(it.round_trip.0)
     };
-    for_quorum(replica, Phase::One, delays, holds_up).is_some_and(|patience| waited < patience)
+    let sync = |it: &Reachable| if holds_up(it) { it.sync } else { Span::ZERO };
+    for_quorum(replica, Phase::One, delays, sync).is_some_and(|patience| waited < patience)
         || delays.promise_silent_for.is_some_and(|silence| silence.min(waited) < timeout.times(SILENT_TIMEOUTS))
         || delays.listens_for.is_some_and(|listened| listened < timeout)
         // Clients would wait for its backlog. All servers may have one, so it lets the others go first only once.
@@ -211,10 +229,9 @@ fn for_quorum(
     replica: &Replica<impl Value, impl Rules>,
     phase: Phase,
     delays: &Delays,
-    counts_sync: impl Fn(&Reachable) -> bool,
+    sync: impl Fn(&Reachable) -> Span,
 ) -> Option<Span> {
-    let delay =
-        |it: &Reachable| Span(it.round_trip.0.saturating_add(if counts_sync(it) { it.sync.0 } else { 0 }));
+    let delay = |it: &Reachable| Span(it.round_trip.0.saturating_add(sync(it).0));
     let asked =
         delays.reachable.iter().filter(|it| phase == Phase::One || !delays.skipped.contains(it.server));
     let mut delays: Vec<_> = asked.map(|it| (delay(it), it.server)).collect();
@@ -270,6 +287,11 @@ mod tests {
         assert_eq!(verdict(&[0, 9_000, 0]), Verdict::Expire);
         assert_eq!(verdict(&[0, 9_000, 5_000]), Verdict::Renew(Span(20_000)));
         assert_eq!(verdict(&[9_000]), Verdict::Expire, "it may be deaf");
+        assert_eq!(verdict(&[9_000, 0]), Verdict::Expire, "the other two may be connected");
+        let slow = Delays { finished_sync: Span(2_000), ..with_syncs(&[9_000, 0]) };
+        assert_eq!(decide(&leader(with_leases()), Timer::Renew, &slow), Verdict::Renew(Span(8_000)));
+        assert_eq!(verdict(&[9_000, 5_000]), Verdict::Renew(Span(20_000)));
+        assert_eq!(verdict(&[5_000, 0, 9_000]), Verdict::Renew(Span(20_000)));
         let delays = Delays { skipped: [THIRD].into_iter().collect(), ..with_syncs(&[0, 9_000, 0]) };
         assert_eq!(decide(&leader(with_leases()), Timer::Renew, &delays), Verdict::Renew(Span(36_000)));
     }

@@ -282,11 +282,16 @@ impl<D: Storage> Journal<D> {
         Ok(Some((begun, held)))
     }
 
+    /// How long the last finished sync took.
+    pub(crate) fn finished_sync(&self) -> Span {
+        self.last_sync.1 - self.last_sync.0
+    }
+
     pub(crate) fn sync_times(&self, now: LocalTime) -> SyncTimes {
-        let (begun, ended) = self.last_sync;
+        let (finished, (_, ended)) = (self.finished_sync(), self.last_sync);
         match self.syncing_since() {
-            Some(since) => SyncTimes { sync: (now - since).max(ended - begun), idle_for: Span::ZERO },
-            None => SyncTimes { sync: ended - begun, idle_for: now - ended },
+            Some(since) => SyncTimes { sync: (now - since).max(finished), idle_for: Span::ZERO },
+            None => SyncTimes { sync: finished, idle_for: now - ended },
         }
     }
 

@@ -15,6 +15,8 @@ use crate::random::Random;
 pub(super) const TERM: i64 = 24;
 /// As in a server with the default lease.
 const REPORT_AGE_MAX: Span = Span(TERM * 12 / 5);
+/// The time that a sync takes on a disk that hangs. No run is so long.
+const HUNG_SYNC: i64 = 10_000 * TERM;
 const SERVERS: [ServerId; 3] = [ServerId(0), ServerId(1), ServerId(2)];
 
 /// Times are in ticks.
@@ -44,6 +46,7 @@ pub(super) struct Reported {
     pub(super) who_votes: bool,
     pub(super) retries: bool,
     pub(super) skipped: bool,
+    pub(super) hung_disks: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -52,6 +55,9 @@ pub(super) enum Fault {
     Deaf,
     /// At the same time, all disks become fast.
     Restart,
+    /// The disk hangs, and the link to the next server is cut. A follower that was catching up is assumed to be done, since nothing
+    /// more is chosen without it. If it never were, a leader would withhold its proposals and wait for the hung disk.
+    Hung,
 }
 
 type Addressed = (ServerId, Message<u8>);
@@ -151,6 +157,11 @@ impl Cluster {
         if fault == Fault::Restart {
             self.make_disks_fast();
             self.restart(ServerId(server));
+        } else if fault == Fault::Hung {
+            self.setting.is_one_behind = false;
+            let hung = self.at(ServerId(server));
+            (hung.durable_at, hung.last_sync) = (HUNG_SYNC, HUNG_SYNC);
+            hung.held.iter_mut().for_each(|(until, _)| *until = HUNG_SYNC);
         }
     }
 
@@ -177,7 +188,7 @@ impl Cluster {
         for me in SERVERS.into_iter().filter(|&it| fault != Some((it, Fault::Dead))) {
             take_due(&mut self.at(me).held, now).into_iter().for_each(|message| self.send(me, message));
             for (to, message) in take_due(&mut self.at(me).sent, now) {
-                if to == me || self.hears(to) {
+                if to == me || self.hears(to) && !self.is_cut(me, to) {
                     self.give(to, Input::Receive { from: me, incarnation: 0, message });
                 }
             }
@@ -205,11 +216,22 @@ impl Cluster {
     }
 
     fn hears(&self, server: ServerId) -> bool {
-        self.fault.is_none_or(|(faulty, fault)| faulty != server || fault == Fault::Restart)
+        self.fault
+            .is_none_or(|(faulty, fault)| faulty != server || matches!(fault, Fault::Restart | Fault::Hung))
+    }
+
+    fn is_cut(&self, one: ServerId, other: ServerId) -> bool {
+        let cuts = |hung: ServerId, next: ServerId| {
+            self.fault == Some((hung, Fault::Hung)) && next.0 == (hung.0 + 1) % 3
+        };
+        cuts(one, other) || cuts(other, one)
     }
 
     fn in_touch(&self, me: ServerId) -> ServerSet {
-        SERVERS.into_iter().filter(|&it| it == me || self.hears(it) && self.hears(me)).collect()
+        SERVERS
+            .into_iter()
+            .filter(|&it| it == me || self.hears(it) && self.hears(me) && !self.is_cut(me, it))
+            .collect()
     }
 
     fn skipped(&self, me: ServerId) -> ServerSet {
@@ -229,6 +251,10 @@ impl Cluster {
                 disk_idle_for: Span((self.now - durable_at).max(0) * i64::from(reported.idle_disks)),
             }
         });
+        let finished_sync = match self.servers[usize::from(me.0)].last_sync {
+            HUNG_SYNC if reported.hung_disks => self.setting.syncs[usize::from(me.0)],
+            last => last,
+        };
         let sent = || {
             self.servers[usize::from(me.0)]
                 .sent
@@ -241,6 +267,7 @@ impl Cluster {
         Delays {
             overdue: Span(self.now - armed_for),
             reachable: reachable.collect(),
+            finished_sync: Span(finished_sync * i64::from(reported.syncs)),
             skipped: if reported.skipped { self.skipped(me) } else { ServerSet::EMPTY },
             forwarded: self.servers[usize::from(me.0)].forwarded,
             report_age_max: REPORT_AGE_MAX,
