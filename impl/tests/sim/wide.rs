@@ -7,6 +7,7 @@ use leasehold::sim::Plan;
 use leasehold_engine::clock::millis;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
+use leasehold_engine::status::Status;
 use leasehold_node::node::GROUP;
 use leasehold_testkit::internal::hardware::routers::{Route, Routers, one_of};
 use leasehold_testkit::internal::workloads::ledger::{self, Ledger};
@@ -104,6 +105,30 @@ fn under_faults(seed: u64) -> Result<(), String> {
     check_overflow(&world)
 }
 
+fn status(world: &World, server: usize) -> Status {
+    world.servers[server].process.as_ref().unwrap().status(GROUP).unwrap()
+}
+
+/// A world with a leader and sound links, in which clients may send values of this length.
+fn with_leader(plan: Plan, subject: Subject, value_bytes: usize) -> Result<World, String> {
+    let subject = Rc::new(Subject { updates: Some(Box::new(|_| Vec::new())), ..subject });
+    let mut world = widened(plan, |plan| calmed(Traffic::world(plan, Faults::default(), &subject, None)));
+    world.heal();
+    world.silence.allow(millis(i64::try_from(value_bytes).unwrap() / 20));
+    run_until(&mut world, true, "a leader", |it| it.holder().is_some() && it.findings.acknowledged > 3)?;
+    Ok(world)
+}
+
+/// Cuts a server off, and writes what it is to miss.
+fn leave_behind(world: &mut World, far: usize, value_bytes: usize) -> Result<(), String> {
+    world.spoil_links(far, None, None);
+    world.workload.set_pace(Pace::Steady(value_bytes, millis(5)), world.now);
+    let goal = world.findings.acknowledged + (MISSED_BYTES / value_bytes) as u64;
+    run_until(world, true, "the writes", |it| it.findings.acknowledged >= goal)?;
+    let rested = world.now + millis(3_000).0;
+    run_until(world, false, "rest", |it| it.now > rested && it.workload.waits_since().is_none())
+}
+
 fn transfer(seed: u64) -> Result<(), String> {
     let mut rng = Rng::seeded(!seed);
     let (is_snapshot, keys) = (rng.percent(50), rng.percent(25));
@@ -119,22 +144,10 @@ fn transfer(seed: u64) -> Result<(), String> {
         true => Subject::new(|| Ballast(Ledger::new(false))),
         false => Subject::new(|| Ledger::new(false)),
     };
-    let subject = Rc::new(Subject { updates: Some(Box::new(|_| Vec::new())), ..subject });
-    let world = &mut widened(plan, |plan| calmed(Traffic::world(plan, Faults::default(), &subject, None)));
-    world.heal();
-    world.silence.allow(millis(i64::try_from(value_bytes).unwrap() / 20));
-    run_until(world, true, "a leader", |it| it.holder().is_some() && it.findings.acknowledged > 3)?;
-    let status =
-        |world: &World, server: usize| world.servers[server].process.as_ref().unwrap().status(GROUP).unwrap();
+    let world = &mut with_leader(plan, subject, value_bytes)?;
     let leader = world.holder().unwrap();
     let (view, far) = (status(world, leader).view, (leader + 1) % world.servers.len());
-
-    world.spoil_links(far, None, None);
-    world.workload.set_pace(Pace::Steady(value_bytes, millis(5)), world.now);
-    let goal = world.findings.acknowledged + (MISSED_BYTES / value_bytes) as u64;
-    run_until(world, true, "the writes", |it| it.findings.acknowledged >= goal)?;
-    let rested = world.now + millis(3_000).0;
-    run_until(world, false, "rest", |it| it.now > rested && it.workload.waits_since().is_none())?;
+    leave_behind(world, far, value_bytes)?;
 
     let replica = world.servers[leader].process.as_ref().unwrap().replica(GROUP).unwrap();
     let (has, chosen) = (status(world, far).committed, replica.history().committed());
@@ -163,12 +176,43 @@ fn faults_on_long_distance_links_do_no_more_harm() {
     seeds::run(seeds::chosen(6), under_faults);
 }
 
+#[needs::long]
 #[test]
 fn long_values_and_transfers_waste_little_and_cause_no_election() {
     seeds::run(seeds::chosen(6), transfer);
 }
 
+/// Whether updates are answered before a lagging follower has caught up, although the disk of another server hangs.
+fn goes_on_with_a_lagging_follower(hung_after_leader: usize) -> Result<bool, String> {
+    let plan = Plan { clients: 2, keys: false, snapshot_slots: 100_000, ..calm(0).plan };
+    let world = &mut with_leader(plan, Subject::new(|| Ledger::new(false)), 8_000)?;
+    let leader = world.holder().unwrap();
+    let (far, hung) = ((leader + 1) % 3, (leader + hung_after_leader) % 3);
+    leave_behind(world, far, 8_000)?;
+
+    let (chosen, address) = (status(world, leader).committed, world.addresses[far].ip());
+    let routes = world.links.routers.iter_mut().flat_map(|it| &mut it.routes);
+    routes.filter(|((_, to), _)| *to == address).for_each(|(_, route)| route.megabits = 1);
+    world.heal();
+    world.workload.set_pace(Pace::Steady(8, millis(100)), world.now);
+    // After a slow sync the next runs in the background, and so the server goes on answering.
+    world.servers[hung].hardware.borrow_mut().every_sync = Some(millis(5));
+    let lags = world.now + millis(2_000).0;
+    run_until(world, true, "the catch-up", |it| it.now > lags)?;
+    world.servers[hung].hardware.borrow_mut().hangs_until = world.now + millis(100_000).0;
+    let goal = world.findings.acknowledged + 6;
+    run_until(world, true, "answers", |it| it.findings.acknowledged >= goal)?;
+    Ok(status(world, far).committed < chosen)
+}
+
+#[needs::long]
+#[test]
+fn a_lagging_follower_gets_proposals_once_the_disk_of_the_leader_or_the_other_follower_hangs() {
+    assert_eq!([0, 2].map(goes_on_with_a_lagging_follower), [Ok(true), Ok(true)]);
+}
+
 /// In these runs a client had first sent a value of 1 MB to the server that was cut off.
+#[needs::long]
 #[test]
 fn a_server_that_comes_back_is_not_sent_requests_that_another_has_answered() {
     for seed in [613_062_242, 613_062_357] {
@@ -177,6 +221,7 @@ fn a_server_that_comes_back_is_not_sent_requests_that_another_has_answered() {
 }
 
 /// In these runs slow start overflows a short queue, on a path that allows for reordering.
+#[needs::long]
 #[test]
 fn slow_start_does_not_double_again_while_a_loss_is_not_yet_found() {
     for seed in [306, 727_736_312] {

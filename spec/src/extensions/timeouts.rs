@@ -18,6 +18,8 @@ use crate::types::view::{ServerId, ServerSet, View};
 const DELAYS: i64 = 4;
 /// Under heavy loss, a long promise gets no acknowledgement for a while. A deaf candidate costs so many election timeouts.
 const SILENT_TIMEOUTS: i64 = 3;
+/// A disk counts as hung once a sync has taken so many election timeouts.
+const HUNG_TIMEOUTS: i64 = 4;
 /// The most unanswered lease requests that a leader remembers. Each grant costs a look at all of them.
 const ROUNDS_MAX: u64 = 1024;
 /// The wait before a forwarded request is repeated doubles so often. More would delay clients after a partition has healed.
@@ -175,15 +177,17 @@ pub fn renew<V: Value>(
 }
 
 /// Which of the members that are `catching_up` get no proposals, and their values later. None, unless the others that are `up` make a
-/// quorum with this leader.
+/// quorum with this leader, and without a hung disk. `sync` gives a member's [`Reachable::sync`].
 pub fn skipped(
     replica: &Replica<impl Value, impl Rules>,
     catching_up: ServerSet,
     mut up: ServerSet,
+    sync: impl Fn(ServerId) -> Span,
 ) -> ServerSet {
     up.insert(replica.config().me);
-    let is_quorum =
-        replica.rules().is_quorum(&replica.epoch().membership, Phase::Two, up.without(catching_up));
+    let hung_after = replica.config().election_timeout.times(HUNG_TIMEOUTS);
+    let voting = up.without(catching_up).iter().filter(|&it| sync(it) < hung_after).collect();
+    let is_quorum = replica.rules().is_quorum(&replica.epoch().membership, Phase::Two, voting);
     if is_quorum { catching_up } else { ServerSet::EMPTY }
 }
 

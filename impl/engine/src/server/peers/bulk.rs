@@ -2,7 +2,7 @@
 
 use leasehold_transport::Network;
 use spec::internal::timeouts;
-use spec::{Input, LocalTime, Message, ServerId, ServerSet, Slot};
+use spec::{Input, LocalTime, Message, ServerId, ServerSet, Slot, Span};
 
 use super::catch_up::CatchUp;
 use super::peer_table::Peers;
@@ -41,7 +41,9 @@ pub(crate) fn send(core: &mut Core<impl Clock, impl Storage, impl Network, impl 
     }
     let now = core.clock.now();
     core.check_clock();
-    let Core { groups, io, peers, setup, .. } = core;
+    let Core { groups, io, peers, setup, delays, .. } = core;
+    let own = io.journal.sync_times(now);
+    let sync = |it| if it == setup.server { own } else { delays.reported(it, now).unwrap_or_default() }.sync;
     let mut busy: Vec<_> = groups.hosted_mut().filter(|it| is_busy(it)).collect();
     // The first may take all the room.
     let first = usize::try_from(io.rng().below(busy.len() as u64)).unwrap_or(0);
@@ -50,7 +52,7 @@ pub(crate) fn send(core: &mut Core<impl Clock, impl Storage, impl Network, impl 
         for to in group.lagging.keys().copied().collect::<ServerSet>().iter() {
             send_chosen(group, to, io, peers, now);
         }
-        note_who_skips_proposals(group, peers, now);
+        note_who_skips_proposals(group, peers, sync, now);
         let may_send = |slot| group.host.vouches_for(slot);
         for least in group.sending.serve(
             group.id,
@@ -96,10 +98,15 @@ fn send_chosen(
     }
 }
 
-/// Tells the handlers whose paths are full, and who answers.
-fn note_who_skips_proposals(group: &mut Group<impl StateMachine>, peers: &Peers, now: LocalTime) {
+/// Tells the handlers whose paths are full, who answers, and how long their syncs take.
+fn note_who_skips_proposals(
+    group: &mut Group<impl StateMachine>,
+    peers: &Peers,
+    sync: impl Fn(ServerId) -> Span,
+    now: LocalTime,
+) {
     let waiting = group.lagging.iter().filter(|(_, it)| it.is_waiting()).map(|(&server, _)| server).collect();
     let up = peers.who_has(Slot::NONE, group.id, now - group.replica.config().renew_interval.times(2));
-    let skipped = timeouts::skipped(&group.replica, waiting, up);
+    let skipped = timeouts::skipped(&group.replica, waiting, up, sync);
     group.lagging.iter_mut().for_each(|(&server, it)| it.skips_proposals = skipped.contains(server));
 }

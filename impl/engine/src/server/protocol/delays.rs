@@ -27,6 +27,13 @@ pub(crate) struct DiskDelays {
     pub(crate) resumed_at: Option<LocalTime>,
 }
 
+impl DiskDelays {
+    /// The sync times that a peer has reported, while its word counts.
+    pub(crate) fn reported(&self, peer: ServerId, now: LocalTime) -> Option<SyncTimes> {
+        self.slow_syncs.get(&peer).filter(|(_, at)| *at >= now - HEARD_WITHIN).map(|&(times, _)| times)
+    }
+}
+
 /// A group's messages that are not answered yet.
 #[derive(Debug, Default)]
 pub(crate) struct InTransit {

@@ -24,7 +24,7 @@ pub struct Route {
     delay: Span,
     /// So many datagrams take a detour, which doubles their delay.
     late_percent: u64,
-    megabits: i64,
+    pub megabits: i64,
     queue: Span,
     pub mtu: u32,
     free_at: i64,

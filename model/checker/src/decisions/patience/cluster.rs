@@ -15,8 +15,8 @@ use crate::random::Random;
 pub(super) const TERM: i64 = 24;
 /// As in a server with the default lease.
 const REPORT_AGE_MAX: Span = Span(TERM * 12 / 5);
-/// The time that a sync takes on a disk that hangs. No run is so long.
-const HUNG_SYNC: i64 = 10_000 * TERM;
+/// When a sync ends on a disk that hangs. No run is so long.
+const NEVER: i64 = 10_000 * TERM;
 const SERVERS: [ServerId; 3] = [ServerId(0), ServerId(1), ServerId(2)];
 
 /// Times are in ticks.
@@ -46,7 +46,8 @@ pub(super) struct Reported {
     pub(super) who_votes: bool,
     pub(super) retries: bool,
     pub(super) skipped: bool,
-    pub(super) hung_disks: bool,
+    pub(super) finished_syncs: bool,
+    pub(super) hung_voters: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -55,9 +56,10 @@ pub(super) enum Fault {
     Deaf,
     /// At the same time, all disks become fast.
     Restart,
-    /// The disk hangs, and the link to the next server is cut. A follower that was catching up is assumed to be done, since nothing
-    /// more is chosen without it. If it never were, a leader would withhold its proposals and wait for the hung disk.
+    /// The disk hangs for ever.
     Hung,
+    /// At the same time, the link to the next server is cut.
+    HungAndCut,
 }
 
 type Addressed = (ServerId, Message<u8>);
@@ -87,6 +89,7 @@ struct Server {
 pub(super) struct Cluster {
     pub(super) setting: Setting,
     pub(super) fault: Option<(ServerId, Fault)>,
+    failed_at: i64,
     reported: Reported,
     servers: [Server; 3],
     now: i64,
@@ -121,7 +124,8 @@ impl Cluster {
                 lost,
             }
         });
-        let mut cluster = Self { setting, fault: None, reported, servers, now: 0, random: Random::new(0, 0) };
+        let random = Random::new(0, 0);
+        let mut cluster = Self { setting, fault: None, failed_at: 0, reported, servers, now: 0, random };
         SERVERS.into_iter().zip(effects).for_each(|(me, effects)| cluster.carry_out(me, effects));
         cluster
     }
@@ -152,16 +156,15 @@ impl Cluster {
     }
 
     pub(super) fn fail(&mut self, server: u8, fault: Fault) {
-        self.fault = Some((ServerId(server), fault));
+        (self.fault, self.failed_at) = (Some((ServerId(server), fault)), self.now);
         self.servers.iter_mut().for_each(|it| it.answers = (0, 0));
         if fault == Fault::Restart {
             self.make_disks_fast();
             self.restart(ServerId(server));
-        } else if fault == Fault::Hung {
-            self.setting.is_one_behind = false;
+        } else if matches!(fault, Fault::Hung | Fault::HungAndCut) {
             let hung = self.at(ServerId(server));
-            (hung.durable_at, hung.last_sync) = (HUNG_SYNC, HUNG_SYNC);
-            hung.held.iter_mut().for_each(|(until, _)| *until = HUNG_SYNC);
+            hung.durable_at = NEVER;
+            hung.held.iter_mut().for_each(|(until, _)| *until = NEVER);
         }
     }
 
@@ -217,12 +220,12 @@ impl Cluster {
 
     fn hears(&self, server: ServerId) -> bool {
         self.fault
-            .is_none_or(|(faulty, fault)| faulty != server || matches!(fault, Fault::Restart | Fault::Hung))
+            .is_none_or(|(faulty, fault)| faulty != server || !matches!(fault, Fault::Dead | Fault::Deaf))
     }
 
     fn is_cut(&self, one: ServerId, other: ServerId) -> bool {
         let cuts = |hung: ServerId, next: ServerId| {
-            self.fault == Some((hung, Fault::Hung)) && next.0 == (hung.0 + 1) % 3
+            self.fault == Some((hung, Fault::HungAndCut)) && next.0 == (hung.0 + 1) % 3
         };
         cuts(one, other) || cuts(other, one)
     }
@@ -237,24 +240,29 @@ impl Cluster {
     fn skipped(&self, me: ServerId) -> ServerSet {
         let behind = self.in_touch(me).iter().filter(|&it| it != me).take(self.setting.is_one_behind.into());
         let up = if self.reported.who_votes { self.in_touch(me) } else { SERVERS.into_iter().collect() };
-        timeouts::skipped(&self.servers[usize::from(me.0)].replica, behind.collect(), up)
+        let sync = |it| if self.reported.hung_voters { self.sync(it) } else { Span::ZERO };
+        timeouts::skipped(&self.servers[usize::from(me.0)].replica, behind.collect(), up, sync)
+    }
+
+    /// See [`Reachable::sync`].
+    fn sync(&self, server: ServerId) -> Span {
+        let Server { last_sync, durable_at, .. } = self.servers[usize::from(server.0)];
+        let pending = if durable_at == NEVER { self.now - self.failed_at } else { 0 };
+        Span(last_sync.max(pending) * i64::from(self.reported.syncs))
     }
 
     fn facts(&self, me: ServerId, armed_for: i64) -> Delays {
         let (latency, reported, in_touch) = (self.setting.latency, self.reported, self.in_touch(me));
         let reachable = in_touch.iter().map(|server| {
-            let Server { last_sync, durable_at, .. } = self.servers[usize::from(server.0)];
+            let durable_at = self.servers[usize::from(server.0)].durable_at;
             Reachable {
                 server,
                 round_trip: Span(2 * latency * i64::from(reported.round_trips && server != me)),
-                sync: Span(last_sync * i64::from(reported.syncs)),
+                sync: self.sync(server),
                 disk_idle_for: Span((self.now - durable_at).max(0) * i64::from(reported.idle_disks)),
             }
         });
-        let finished_sync = match self.servers[usize::from(me.0)].last_sync {
-            HUNG_SYNC if reported.hung_disks => self.setting.syncs[usize::from(me.0)],
-            last => last,
-        };
+        let last_sync = Span(self.servers[usize::from(me.0)].last_sync * i64::from(reported.syncs));
         let sent = || {
             self.servers[usize::from(me.0)]
                 .sent
@@ -267,7 +275,7 @@ impl Cluster {
         Delays {
             overdue: Span(self.now - armed_for),
             reachable: reachable.collect(),
-            finished_sync: Span(finished_sync * i64::from(reported.syncs)),
+            finished_sync: if reported.finished_syncs { last_sync } else { self.sync(me) },
             skipped: if reported.skipped { self.skipped(me) } else { ServerSet::EMPTY },
             forwarded: self.servers[usize::from(me.0)].forwarded,
             report_age_max: REPORT_AGE_MAX,
