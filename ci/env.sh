@@ -8,6 +8,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 # Also the tests that are marked `#[needs::long]`.
 export WHOLE_TESTS=1
+# Options of cargo for a debug build whose servers and simulations must be fast.
+OPTIMISED=(--config "$PWD/ci/build/optimised.toml")
 export CARGO_TERM_COLOR="${CARGO_TERM_COLOR:-auto}"
 export RUST_BACKTRACE="${RUST_BACKTRACE:-1}"
 # The solvers that ci/build/test.sh installs. Tests that need another are ignored if it is missing.
@@ -74,7 +76,7 @@ need_python() {
 
 # built PACKAGE [OPTION...]: builds the program of PACKAGE, and prints its path.
 built() {
-    cargo build --quiet --locked --package "$1" --bin "$1" "${@:2}" --message-format json-render-diagnostics |
+    cargo build "${OPTIMISED[@]}" --quiet --locked --package "$1" --bin "$1" "${@:2}" --message-format json-render-diagnostics |
         jq -r '.executable // empty'
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The tests: `cargo test --workspace`, with the programs that they need. None may be skipped for lack of one of those.
-# Unlike that command alone, this also runs the long simulations and searches.
+# Unlike that command alone, this also runs the long tests, and optimises the server and the simulator for them.
 #
 # ci/build/test.sh --more: all of ci/cluster/random.sh.
 #
@@ -41,7 +41,7 @@ fi
 need_test_programs
 said=$(mktemp)
 trap 'rm -f "$said"' EXIT
-cargo test --workspace "$@" | tee "$said"
+cargo test --workspace "${OPTIMISED[@]}" "$@" | tee "$said"
 ! grep -F "ci/build/test.sh runs it" "$said" || fail "these long tests were skipped although WHOLE_TESTS is set"
 for program in $SOLVERS_REQUIRED node redis-server; do
     ! grep -F "ignored, $program is not installed" "$said" ||

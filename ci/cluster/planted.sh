@@ -57,7 +57,7 @@ for patch in "${patches[@]}"; do
     log=$work/$(basename "$patch" .patch).log
     test=$(sed -n 's/^Test: //p' "$patch")
     (cd "$work/sources" && FAILURES=1 SEEDS="${SEEDS:-200}" CARGO_TARGET_DIR=$work/target \
-        cargo test --quiet --locked -p leasehold --test all "${test:-sim::operations::every}") >"$log" 2>&1 || true
+        cargo test "${OPTIMISED[@]}" --quiet --locked -p leasehold --test all "${test:-sim::operations::every}") >"$log" 2>&1 || true
     patch --quiet --reverse --directory "$work/sources" --strip 1 <"$patch"
     complaint=$(sed -n 's/^Complaint: //p' "$patch")
     if found=$(grep -E -m 1 "^seed [0-9]+(, at [0-9]+ ms)?: .*($complaint)" "$log"); then

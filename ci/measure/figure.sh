@@ -179,7 +179,7 @@ long-distance() {
 }
 
 crash-states() {
-    cargo test --quiet --locked -p leasehold-engine --lib every_crash -- --show-output | tee "$raw/crash-states" |
+    cargo test "${OPTIMISED[@]}" --quiet --locked -p leasehold-engine --lib every_crash -- --show-output | tee "$raw/crash-states" |
         tables crash_states --raw-input --slurp
 }
 

@@ -1,6 +1,6 @@
 //! The program of `docs/embed.md`: seats that three servers give out, and their test in simulated clusters.
 //!
-//! `cargo test -p leasehold --example seats`
+//! `cargo test --release -p leasehold --example seats`
 
 use std::collections::BTreeMap;
 use std::error::Error;

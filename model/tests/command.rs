@@ -89,6 +89,7 @@ fn each_way_to_end_has_its_exit_code() {
     }
 }
 
+#[needs::long]
 #[test]
 fn check_says_a_line_a_scope_and_a_verdict_and_the_rest_if_asked() {
     let brief = printed(&["check", "forwarding", "evicted"], Exit::Done);
@@ -154,6 +155,7 @@ fn the_list_and_the_suggestions_know_every_scope() {
     assert!(refused(&["check", "lease-restar"]).contains("did you mean 'lease-restart'"));
 }
 
+#[needs::long]
 #[test]
 fn staterights_checker_reports_what_the_plain_search_does() {
     let report = |engine: &str, arguments: &[&str], exit: Exit| {
@@ -425,6 +427,7 @@ fn prove(name: &str, says: &str, arguments: &[&str]) -> Output {
 }
 
 #[cfg(unix)]
+#[needs::long]
 #[test]
 fn prove_ends_as_the_solvers_answer() {
     let cases: &[(&str, &str, &[&str], Exit)] = &[
@@ -468,6 +471,7 @@ fn prove_tells_what_one_solver_left_unknown() {
 }
 
 #[cfg(unix)]
+#[needs::long]
 #[test]
 fn prove_credits_each_solver_with_what_it_proved_and_shows_why_one_failed() {
     let conclusion = |name, cvc5: &str| {

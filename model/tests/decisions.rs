@@ -2,6 +2,7 @@
 
 use model_checker::internal::{DECISIONS, Task};
 
+#[needs::long]
 #[test]
 fn each_claim_holds_and_falls_to_each_of_its_variants() {
     for decision in DECISIONS {

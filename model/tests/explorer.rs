@@ -99,6 +99,7 @@ fn no_file_of_the_current_directory_is_served() {
     assert_eq!(explorer.json("/ui/other")["error"], "there is no such page");
 }
 
+#[needs::long]
 #[test]
 fn different_messages_of_a_run_never_print_alike() {
     let plan = Plan {

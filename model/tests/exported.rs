@@ -34,6 +34,7 @@ fn found(arguments: &[&str], what: &str) -> Value {
 }
 
 #[needs::program("node")]
+#[needs::long]
 #[test]
 fn the_exported_page_reaches_as_many_states_as_the_check() {
     for scope in ["evicted", "every-message", "forwarding", "duel", "lease-moves"] {

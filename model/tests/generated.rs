@@ -117,6 +117,7 @@ fn features_that_are_used_only_in_different_runs_or_only_once_do_not_meet() {
     }
 }
 
+#[needs::long]
 #[test]
 fn each_search_judges_a_step_beyond_the_bounds() {
     // The first breaks a property by the step itself, and the second by the state after it.

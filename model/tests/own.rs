@@ -152,6 +152,7 @@ fn short_forms_stand_for_full_ones() {
     assert_eq!(read("like='lease-restart'; crashes=2; crashes_together=2")["crashes"], 2);
 }
 
+#[needs::long]
 #[test]
 fn every_scope_of_the_tables_can_be_a_base() {
     for scope in SCOPES.iter().chain(DEEP_SCOPES).chain(VARIANT_SCOPES) {

@@ -179,6 +179,7 @@ fn without_the_rule_of_the_highest_vote_cvc5_says_what_goes_wrong() {
 }
 
 #[needs::program("z3")]
+#[needs::long]
 #[test]
 fn without_an_invariant_that_a_proof_names_it_fails() {
     let machine = fixture();

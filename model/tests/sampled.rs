@@ -41,6 +41,7 @@ fn long_runs_give_the_same_result_with_any_number_of_threads() {
     assert_eq!((one.0, &one), (Some(0), &three));
 }
 
+#[needs::long]
 #[test]
 fn the_oracle_of_long_runs_tells_the_harm_of_broken_rules() {
     for (options, property) in [

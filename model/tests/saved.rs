@@ -91,6 +91,7 @@ fn a_saved_counterexample_fails_again_and_not_by_the_correct_rules() {
     }
 }
 
+#[needs::long]
 #[test]
 fn a_run_says_why_it_breaks_its_property() {
     let why = |variant| counterexample(variant).why;

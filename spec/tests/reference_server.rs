@@ -317,6 +317,7 @@ fn servers_ignore_garbage_and_overlong_puts_and_catch_up_on_the_longest_that_are
     wait_for("the client finds no such key", || text(&printed()).contains("no such key").then_some(()));
 }
 
+#[needs::long]
 #[test]
 fn a_client_gives_up_without_a_majority() {
     let cluster = Cluster::start(&[0]);

@@ -108,6 +108,7 @@ impl Withheld {
     }
 }
 
+#[needs::long]
 #[test]
 fn a_leader_that_stood_still_and_hears_only_a_read_knows_by_its_clock_that_its_lease_is_over() {
     let mut cluster = Withheld::start();

@@ -145,6 +145,7 @@ impl Load {
     }
 }
 
+#[needs::long]
 #[test]
 fn the_secret_a_servers_key_and_a_clients_change_under_load_without_an_update_that_fails() {
     let mut cluster = start();
@@ -250,6 +251,7 @@ fn a_client_that_may_only_read_reads_and_is_told_that_it_may_not_write() {
     assert_eq!(kv("bob", &["get", "colour"]).stdout, "blue\n");
 }
 
+#[needs::long]
 #[test]
 fn whoever_has_a_wrong_key_or_secret_is_not_let_in_and_named_in_one_line_a_minute() {
     let mut cluster = start();

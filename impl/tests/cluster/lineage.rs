@@ -5,6 +5,7 @@ use std::fs;
 use crate::support::{Cluster, Run, Tally, assert_there, leasehold, put, stdout_of, wait_for, wait_until};
 use leasehold::status::Status;
 
+#[needs::long]
 #[test]
 fn a_server_left_over_from_an_earlier_cluster_stops_and_can_be_recovered_into_the_new_one() {
     let mut old = Cluster::start();
@@ -36,6 +37,7 @@ fn a_server_left_over_from_an_earlier_cluster_stops_and_can_be_recovered_into_th
     (0..3).for_each(|index| assert_there(&client, index));
 }
 
+#[needs::long]
 #[test]
 fn a_server_that_catches_up_by_a_snapshot_takes_its_leaders_lineage() {
     let mut cluster = Cluster::of(3).production_lease().settings("snapshot_slots = 16").prepare();
@@ -47,6 +49,7 @@ fn a_server_that_catches_up_by_a_snapshot_takes_its_leaders_lineage() {
     assert_eq!(Some(wait_for("it has a lineage", || stored(2))), stored(0));
 }
 
+#[needs::long]
 #[test]
 fn refound_refuses_a_disk_of_an_earlier_cluster_and_counts_no_disk_that_replaces_a_lost_one() {
     let [old, new] = [(); 2].map(|()| {

@@ -139,6 +139,7 @@ fn a_server_that_has_left_the_first_group_works_on_and_may_go_once_no_group_need
     (0..2).for_each(|group| assert_serves(&cluster, 1, group));
 }
 
+#[needs::long]
 #[test]
 fn a_group_without_a_majority_is_in_every_verdict_and_keeps_nobody_from_leaving_on_a_guess() {
     let mut cluster = start(2, 2, 1);

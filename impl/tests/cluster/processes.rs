@@ -9,6 +9,7 @@ use crate::support::{Cluster, Ran, Run, assert_there, joined, leasehold, put, wa
 use leasehold::rng::Rng;
 use leasehold::status::Standing;
 
+#[needs::long]
 #[test]
 fn any_server_can_be_killed_at_any_time_and_catches_up_when_it_is_started_again() {
     let mut cluster = Cluster::start();
@@ -31,6 +32,7 @@ fn any_server_can_be_killed_at_any_time_and_catches_up_when_it_is_started_again(
     (0..acknowledged).for_each(|index| assert_there(&client, index));
 }
 
+#[needs::long]
 #[test]
 fn what_servers_write_down_verifies_also_where_they_were_killed_and_is_not_believed_where_it_was_changed() {
     let trace = |server: u8| format!("trace = \"trace-{server}\"\n");

@@ -97,6 +97,7 @@ fn assert_votes_again(cluster: &mut Cluster, updates: u32) {
     (0..=updates).for_each(|index| assert_there(&client, index));
 }
 
+#[needs::long]
 #[test]
 fn a_server_whose_disk_was_wiped_recovers_and_votes_again_with_all_that_it_must_know() {
     let mut cluster = with_one_down(Cluster::start());
@@ -119,6 +120,7 @@ fn a_server_whose_disk_was_wiped_recovers_and_votes_again_with_all_that_it_must_
     assert!(status.recovery.is_none() && status.boots == 2, "{status:?}");
 }
 
+#[needs::long]
 #[test]
 fn while_another_server_is_down_a_recovery_waits_for_it_and_says_so() {
     let mut cluster = with_one_down(Cluster::start());
@@ -145,6 +147,7 @@ fn while_another_server_is_down_a_recovery_waits_for_it_and_says_so() {
     assert_votes_again(&mut cluster, 50);
 }
 
+#[needs::long]
 #[test]
 fn an_old_backup_is_found_out_and_the_server_halts_until_it_is_recovered() {
     let reports = Reports::default();
@@ -210,6 +213,7 @@ fn a_wiped_server_that_is_begun_as_a_new_one_is_found_out_and_halts() {
     assert!(said.contains("leasehold recover"), "{said}");
 }
 
+#[needs::long]
 #[test]
 fn an_incarnation_that_is_not_above_the_last_is_refused_and_the_least_that_will_do_is_named() {
     let mut cluster = with_one_down(Cluster::start());

@@ -51,6 +51,7 @@ fn assert_all_there(cluster: &Cluster, client: &Client) {
     (0..UPDATES).for_each(|index| assert_there(client, index));
 }
 
+#[needs::long]
 #[test]
 fn a_server_with_a_flipped_byte_in_its_log_votes_only_once_it_has_learnt_again_what_it_lost() {
     let mut cluster = killed();
@@ -90,6 +91,7 @@ fn a_server_with_a_flipped_byte_in_its_log_votes_only_once_it_has_learnt_again_w
     assert!(status.role != Standing::Repairing && status.committed.0 >= u64::from(UPDATES), "{status:?}");
 }
 
+#[needs::long]
 #[test]
 fn servers_whose_logs_are_damaged_in_different_places_repair_one_another() {
     let mut cluster = killed();
@@ -105,6 +107,7 @@ fn servers_whose_logs_are_damaged_in_different_places_repair_one_another() {
     }
 }
 
+#[needs::long]
 #[test]
 fn where_all_servers_lost_the_same_they_wait_and_none_is_wrong() {
     let mut cluster = killed();
@@ -142,6 +145,7 @@ fn a_single_server_that_lost_votes_is_refused_for_nobody_else_knows_them() {
     assert!(refused.to_string().contains(&format!("slots up to {last}:")), "{refused}");
 }
 
+#[needs::long]
 #[test]
 fn a_promise_that_was_flipped_is_still_known_and_kept() {
     let mut cluster = killed();

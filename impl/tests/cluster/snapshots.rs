@@ -42,6 +42,7 @@ fn snapshots_in(directory: &Path) -> Vec<PathBuf> {
     files
 }
 
+#[needs::long]
 #[test]
 fn a_lagging_server_fetches_a_snapshot_and_catches_up_while_clients_go_on() {
     let mut cluster = prepare(3);
@@ -137,6 +138,7 @@ fn a_machine_whose_snapshot_takes_half_a_lease_is_told_what_to_implement() {
     });
 }
 
+#[needs::long]
 #[test]
 fn small_writes_to_many_groups_make_snapshots_due_by_the_size_of_the_log_on_disk() {
     // Each sync logs over 500 bytes about the groups. The updates themselves add up to a fraction of the interval.

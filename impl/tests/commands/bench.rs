@@ -232,6 +232,7 @@ fn csv_is_the_header_of_the_first_release_and_one_line() {
     assert!((values[5] / 0.2 - values[6]).abs() < 0.1 && values[9..].is_sorted(), "{line}");
 }
 
+#[needs::long]
 #[test]
 fn zipf_writes_the_first_of_a_million_keys_and_uniform_does_not() {
     let cluster = Cluster::start();

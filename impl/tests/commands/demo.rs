@@ -22,6 +22,7 @@ fn a_fail_over_and_a_wiped_disk_lose_nothing() {
     }
 }
 
+#[needs::long]
 #[test]
 fn money_moves_between_groups_while_keys_do() {
     let report = report_of("demo --groups 3 --once");
@@ -31,6 +32,7 @@ fn money_moves_between_groups_while_keys_do() {
     );
 }
 
+#[needs::long]
 #[test]
 fn a_second_terminal_uses_the_cluster_and_no_server_outlives_the_demo() {
     let demo = leasehold(["demo"]).stdout(Stdio::null()).stderr(Stdio::piped()).spawn();

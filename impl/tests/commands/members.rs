@@ -38,6 +38,7 @@ fn give_up_on_the_new_server(cluster: &Cluster, change: &str) -> String {
     said
 }
 
+#[needs::long]
 #[test]
 fn a_dead_server_is_replaced_while_the_cluster_runs_and_the_others_keep_their_files() {
     let mut cluster = start();
@@ -108,6 +109,7 @@ fn a_learner_answers_by_itself_and_nobody_waits_for_it_until_it_gets_a_vote() {
     votes(&[0, 1, 2, 3]);
 }
 
+#[needs::long]
 #[test]
 fn members_that_cannot_be_right_are_refused_and_say_what_to_do() {
     let mut cluster = start();

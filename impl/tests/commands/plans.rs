@@ -86,6 +86,7 @@ fn a_cluster_moves_to_new_servers_though_the_command_is_interrupted_after_every_
     assert_has_every_key(&cluster.client());
 }
 
+#[needs::long]
 #[test]
 fn replacements_reach_a_group_of_which_the_new_server_has_not_heard() {
     let mut cluster = start(2, "");
@@ -122,6 +123,7 @@ fn no_server_leaves_the_first_group_while_another_needs_it() {
     cluster.assert_says("members --group 0 --dry-run remove 3", 0, &["the members of group 0 would be"]);
 }
 
+#[needs::long]
 #[test]
 fn no_group_is_founded_on_a_dead_server_and_an_empty_one_is_removed_without_its_majority() {
     let mut cluster = start(0, "");
@@ -141,6 +143,7 @@ fn no_group_is_founded_on_a_dead_server_and_an_empty_one_is_removed_without_its_
     assert_has_every_key(&cluster.client());
 }
 
+#[needs::long]
 #[test]
 fn an_empty_group_without_a_majority_holds_up_neither_an_import_nor_the_quota() {
     let mut cluster = start(0, "");
@@ -188,6 +191,7 @@ fn a_group_that_was_founded_while_one_of_its_servers_left_gets_no_keys() {
     assert_has_every_key(&cluster.client());
 }
 
+#[needs::long]
 #[test]
 fn quorums_and_roles_survive_changes() {
     let cluster = start(3, "phase1_quorum = 1\nphase2_quorum = 3");

@@ -66,6 +66,7 @@ impl StateMachine for Blocked {
     }
 }
 
+#[needs::long]
 #[test]
 fn a_slow_machine_takes_a_bounded_part_of_100_000_calls_and_applies_each_of_that_part_once() {
     const BYTES: usize = 8 << 10;

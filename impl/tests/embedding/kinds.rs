@@ -67,6 +67,7 @@ fn assert_only_for(cluster: &Cluster, kind: &str) {
     start(cluster, kind).unwrap();
 }
 
+#[needs::long]
 #[test]
 fn other_programs_are_refused_and_change_nothing_also_on_data_of_earlier_releases() {
     for (kind, update) in KINDS.into_iter().zip([put(), "add".into(), put()]) {
@@ -80,6 +81,7 @@ fn other_programs_are_refused_and_change_nothing_also_on_data_of_earlier_release
     }
 }
 
+#[needs::long]
 #[test]
 fn the_commands_of_the_store_refuse_other_data_and_say_what_to_do() {
     for kind in ["own", "merged"] {
@@ -104,6 +106,7 @@ fn a_machine_whose_updates_look_like_those_of_the_store_keeps_its_data() {
     assert_eq!(start(&cluster, "own").unwrap().read("").wait().unwrap(), b"20");
 }
 
+#[needs::long]
 #[test]
 fn the_store_takes_no_counter_for_its_wrapper() {
     for number in 0..16_u64 {
@@ -111,6 +114,7 @@ fn the_store_takes_no_counter_for_its_wrapper() {
     }
 }
 
+#[needs::long]
 #[test]
 fn the_commands_of_the_store_work_on_the_data_of_a_bare_wrapper() {
     for settings in ["", "snapshot_slots = 8"] {
@@ -126,6 +130,7 @@ fn the_commands_of_the_store_work_on_the_data_of_a_bare_wrapper() {
     }
 }
 
+#[needs::long]
 #[test]
 fn no_wrapper_of_the_store_is_locked_out() {
     let cluster = written_by("store", &put(), "");

@@ -41,6 +41,7 @@ fn the_wall_clock_is_found() {
     assert_eq!(fails(simulation::<Stamp<true>>(), Cause::Clock, &["differ", "SystemTime"]).updates, 1);
 }
 
+#[needs::long]
 #[test]
 fn a_wall_clock_of_seconds_is_found() {
     // The first tick ends the run, however fast the machine is.
@@ -55,6 +56,7 @@ fn a_field_that_is_missing_from_the_snapshot_is_found() {
     assert_eq!(fails(simulation::<Tickets<true>>(), Cause::IncompleteSnapshot, &words).updates, 2);
 }
 
+#[needs::long]
 #[test]
 fn a_restore_that_merges_is_found() {
     let words = ["over its own state", "merges"];
@@ -73,6 +75,7 @@ fn a_panic_is_found_with_its_update_and_its_line() {
     assert_eq!(fails(simulation::<Shares<true>>(), Cause::Panic, &words).updates, 1);
 }
 
+#[needs::long]
 #[test]
 fn malformed_updates_are_tried_unless_that_is_switched_off() {
     let trusting = simulation::<Shares<false, true>>;
@@ -148,6 +151,7 @@ fn settings_that_cannot_work_are_refused() {
     );
 }
 
+#[needs::long]
 #[test]
 fn a_simulation_follows_from_its_settings() {
     let run = |seed| {
@@ -160,6 +164,7 @@ fn a_simulation_follows_from_its_settings() {
     assert!(findings.faults.of(Fault::Kill) > 0 && findings.faults.of(Fault::Loss) == 0, "{findings:?}");
 }
 
+#[needs::long]
 #[test]
 fn correct_machines_without_snapshots_pass() {
     for findings in [passes::<Jobs<false>>(), passes::<Uses<false>>(), passes::<Shares<false>>()] {
@@ -167,6 +172,7 @@ fn correct_machines_without_snapshots_pass() {
     }
 }
 
+#[needs::long]
 #[test]
 fn correct_machines_with_snapshots_pass() {
     for findings in [passes::<Stamp<false>>(), passes::<Tickets<false>>(), passes::<Members<false>>()] {
@@ -174,6 +180,7 @@ fn correct_machines_with_snapshots_pass() {
     }
 }
 
+#[needs::long]
 #[test]
 fn correct_machines_that_only_grow_or_know_the_time_pass() {
     passes::<Registry<false>>();

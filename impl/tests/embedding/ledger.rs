@@ -152,11 +152,13 @@ fn assert_once_through_kills(groups: u16, kills: u64) {
     println!("{kills} kills: {} updates sent, {answered} answered, {} applied", sent.len(), entries.len());
 }
 
+#[needs::long]
 #[test]
 fn every_update_is_applied_once_through_kills() {
     assert_once_through_kills(1, 3);
 }
 
+#[needs::long]
 #[test]
 fn every_update_is_applied_once_through_kills_with_several_leaders() {
     assert_once_through_kills(3, 3);

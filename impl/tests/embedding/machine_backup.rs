@@ -68,16 +68,19 @@ fn assert_comes_back(groups: u16, is_merged: bool) {
     }
 }
 
+#[needs::long]
 #[test]
 fn one_group_comes_back_with_other_members_and_higher_slots() {
     assert_comes_back(1, false);
 }
 
+#[needs::long]
 #[test]
 fn independent_groups_come_back() {
     assert_comes_back(2, false);
 }
 
+#[needs::long]
 #[test]
 fn merged_groups_come_back() {
     assert_comes_back(2, true);

@@ -121,6 +121,7 @@ impl History {
     }
 }
 
+#[needs::long]
 #[test]
 fn all_copies_agree_and_the_history_is_linearizable_while_leaders_die_and_an_executor_is_wiped() {
     let (mut accounts, history, is_over) =
@@ -162,6 +163,7 @@ fn all_copies_agree_and_the_history_is_linearizable_while_leaders_die_and_an_exe
     assert_eq!(accounts.ask(1, "pay ann bob 7"), 7);
 }
 
+#[needs::long]
 #[test]
 fn servers_may_only_order_or_only_execute_and_a_new_executor_needs_no_other() {
     let mut accounts = Accounts::start("order", 2);
@@ -183,6 +185,7 @@ fn servers_may_only_order_or_only_execute_and_a_new_executor_needs_no_other() {
     assert_eq!(number(client.propose("pay ann bob 5").wait().unwrap().1), 5);
 }
 
+#[needs::long]
 #[test]
 fn a_client_with_a_short_timeout_leaves_an_executor_that_is_gone() {
     let mut accounts = Accounts::start("order", 2);
@@ -195,6 +198,7 @@ fn a_client_with_a_short_timeout_leaves_an_executor_that_is_gone() {
     }
 }
 
+#[needs::long]
 #[test]
 fn while_a_group_has_no_majority_all_wait_and_say_for_which() {
     let mut accounts = Accounts::start("execute", 1);

@@ -89,11 +89,13 @@ fn assert_cluster_continues(recorded: &Path, groups: &[u16]) {
     }
 }
 
+#[needs::long]
 #[test]
 fn a_released_cluster_of_one_group_continues() {
     recorded::each("one-group").for_each(|path| assert_cluster_continues(&path, &[0]));
 }
 
+#[needs::long]
 #[test]
 fn a_released_cluster_continues_after_group_3_took_the_place_of_group_2() {
     recorded::each("three-groups").for_each(|path| assert_cluster_continues(&path, &[0, 1, 3]));

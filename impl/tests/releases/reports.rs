@@ -172,11 +172,13 @@ fn assert_keys_kept(line: &str, file: &str) {
     facts.assert_kept(file);
 }
 
+#[needs::long]
 #[test]
 fn the_report_of_demo_keeps_its_keys() {
     assert_keys_kept("demo", "demo.txt");
 }
 
+#[needs::long]
 #[test]
 fn the_report_of_a_demo_of_groups_keeps_its_keys() {
     assert_keys_kept("demo --groups 2", "demo-groups.txt");

@@ -57,6 +57,7 @@ fn a_rate_beyond_the_bound_is_known_within_a_second_and_no_read_is_stale_from_th
     );
 }
 
+#[needs::long]
 #[test]
 fn a_leader_whose_clock_goes_back_reads_nothing_stale_from_the_first_moment_on() {
     const CUT_OFF: Span = millis(4_000);

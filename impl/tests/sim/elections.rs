@@ -109,25 +109,30 @@ fn candidate_with_a_part(world: &World) -> Option<usize> {
     })
 }
 
+fn deafen_a_candidate(seed: u64) {
+    let (mut world, dead) = with_open_votes(seed, 3, VALUE_BYTES);
+    renew_links(&mut world, 0);
+    let candidate = run_until(&mut world, millis(1_000), candidate_with_a_part).expect("somebody stands");
+    renew_links(&mut world, 0);
+    deafen(&mut world, candidate);
+    world.servers[dead].starts_at = world.now;
+
+    let leader = run_until(&mut world, millis(1_500), World::holder);
+    assert!(leader.is_some(), "seed {seed}: in six election timeouts the two that hear have elected nobody");
+    let acknowledged = world.findings.acknowledged;
+    run_clients(&mut world, millis(2_000));
+    assert!(world.findings.acknowledged > acknowledged, "seed {seed}: the new leader serves nobody");
+}
+
 #[test]
 fn two_servers_elect_a_leader_though_a_candidate_went_deaf_in_the_middle_of_a_promise() {
-    for seed in 0..8 {
-        let (mut world, dead) = with_open_votes(seed, 3, VALUE_BYTES);
-        renew_links(&mut world, 0);
-        let candidate = run_until(&mut world, millis(1_000), candidate_with_a_part).expect("somebody stands");
-        renew_links(&mut world, 0);
-        deafen(&mut world, candidate);
-        world.servers[dead].starts_at = world.now;
+    deafen_a_candidate(0);
+}
 
-        let leader = run_until(&mut world, millis(1_500), World::holder);
-        assert!(
-            leader.is_some(),
-            "seed {seed}: in six election timeouts the two that hear have elected nobody"
-        );
-        let acknowledged = world.findings.acknowledged;
-        run_clients(&mut world, millis(2_000));
-        assert!(world.findings.acknowledged > acknowledged, "seed {seed}: the new leader serves nobody");
-    }
+#[needs::long]
+#[test]
+fn a_deaf_candidate_prevents_no_election_with_more_seeds() {
+    (1..8).for_each(deafen_a_candidate);
 }
 
 /// The milliseconds from the leader's death until another server holds the lease, and how many views that took.
@@ -143,7 +148,7 @@ fn election(seed: u64, servers: u8, value_bytes: usize, loss_percent: u64) -> (f
 }
 
 #[test]
-#[ignore = "a measurement: cargo test -p leasehold --test all elections_under_loss -- --ignored --nocapture"]
+#[ignore = "a measurement: cargo test --release -p leasehold --test all elections_under_loss -- --ignored --nocapture"]
 fn elections_under_loss() {
     let seeds = super::seeds::chosen(200).count() as u64;
     println!("\n| servers | value bytes | loss | median ms | 90th percentile ms | longest ms | mean views |");

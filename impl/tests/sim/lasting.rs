@@ -75,6 +75,7 @@ pub(super) fn come_to_rest(world: &mut World) {
     world.run().unwrap_or_else(|failure| panic!("{failure}"));
 }
 
+#[needs::long]
 #[test]
 fn a_server_that_recovers_without_room_costs_its_source_neither_disk_nor_memory() {
     let mut world = loaded(3, 1);
@@ -153,6 +154,7 @@ fn a_deaf_server_that_repeats_its_requests_does_not_grow_the_log_of_the_others()
     assert!(before < sooner && sooner == later, "{before:?}, {sooner:?}, {later:?}");
 }
 
+#[needs::long]
 #[test]
 fn a_leftover_server_gives_no_values_to_a_new_cluster_whenever_it_starts() {
     for starts_at in (50..1_500).step_by(97) {

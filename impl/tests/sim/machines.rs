@@ -108,6 +108,7 @@ fn pass(groups: u16, seeds: std::ops::Range<u64>) {
     assert!(findings.iter().all(|it| it.acknowledged > 0 && it.reads > 0));
 }
 
+#[needs::long]
 #[test]
 fn sound_machines_pass_with_one_group() {
     pass(1, seeds::chosen(10));
@@ -140,6 +141,7 @@ pub(super) fn subject(seed: u64) -> Rc<Subject> {
     Rc::new(subject)
 }
 
+#[needs::long]
 #[test]
 fn a_dispute_outlasts_crashes_until_the_third_copy_decides() {
     seeds::run(seeds::chosen(3), |seed| {
@@ -151,6 +153,7 @@ fn a_dispute_outlasts_crashes_until_the_third_copy_decides() {
     });
 }
 
+#[needs::long]
 #[test]
 fn an_upgrade_fails_if_it_keeps_its_version_or_changes_what_an_update_does() {
     for simulation in [upgraded(0, 0), upgraded(2, 1)] {

@@ -81,6 +81,7 @@ fn a_server_that_is_no_member_does_not_doubt_the_lineage_of_a_restarted_leader()
     run_with_changes_of_members(710_445_412).unwrap_or_else(|failure| panic!("{failure}"));
 }
 
+#[needs::long]
 #[test]
 fn executors_join_and_leave_while_servers_are_killed() {
     let all = seeds::run(seeds::chosen(2), run_with_changes_of_members);
@@ -89,6 +90,7 @@ fn executors_join_and_leave_while_servers_are_killed() {
     assert!(changes > 0 || all.len() == 1);
 }
 
+#[needs::long]
 #[test]
 fn a_dispute_outlasts_crashes_until_the_third_executor_decides() {
     seeds::run(seeds::chosen(3), |seed| {

@@ -52,6 +52,7 @@ fn two_leases_of_the_second_group_fail_the_run() {
     assert!(failure.contains("hold a lease at the same time (group 1)"), "{failure}");
 }
 
+#[needs::long]
 #[test]
 fn a_second_value_in_one_view_of_the_second_group_fails_the_run() {
     let (mut world, holder) = with_two_leaders();

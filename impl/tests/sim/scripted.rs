@@ -156,6 +156,7 @@ pub(crate) fn calmed(mut world: World) -> World {
 }
 
 /// In some of these runs the spare meets its peers before they have a lineage, and has no reason to ask them again.
+#[needs::long]
 #[test]
 fn a_server_that_is_no_member_learns_the_lineage() {
     for seed in 0..8 {
@@ -168,6 +169,7 @@ fn a_server_that_is_no_member_learns_the_lineage() {
     }
 }
 
+#[needs::long]
 #[test]
 fn updates_go_on_while_the_disk_of_the_leader_or_a_follower_hangs_for_a_while() {
     for with_leader in [true, false] {
@@ -187,6 +189,7 @@ fn updates_go_on_while_the_disk_of_the_leader_or_a_follower_hangs_for_a_while() 
     }
 }
 
+#[needs::long]
 #[test]
 fn a_leader_whose_disk_hangs_is_replaced_if_only_the_followers_have_a_quorum() {
     let mut world = calm(10_000);
@@ -229,6 +232,7 @@ fn with_one_client(think_ms: i64) -> World {
     world
 }
 
+#[needs::long]
 #[test]
 fn a_commit_notice_shares_the_datagram_of_the_next_proposal() {
     let mut world = with_one_client(1);
@@ -262,6 +266,7 @@ fn followers_learn_the_last_update_without_waiting_for_the_next_renewal() {
     assert!(world.findings.acknowledged > before + 10);
 }
 
+#[needs::long]
 #[test]
 fn the_log_of_a_busy_group_is_trimmed_though_another_one_has_nothing_to_do() {
     let mut world = calm(30_000);
@@ -348,6 +353,7 @@ fn eventful(faults: Faults) -> World {
     ledger::world(&plan, faults)
 }
 
+#[needs::long]
 #[test]
 fn only_the_chosen_kinds_of_fault_occur() {
     for kinds in [vec![], vec![Fault::Late, Fault::Kill, Fault::Duel]] {
@@ -356,6 +362,7 @@ fn only_the_chosen_kinds_of_fault_occur() {
     }
 }
 
+#[needs::long]
 #[test]
 fn the_strikes_of_a_run_repeat_it_and_any_of_them_can_be_left_out() {
     let mut first = eventful(Faults::default());
@@ -369,6 +376,7 @@ fn the_strikes_of_a_run_repeat_it_and_any_of_them_can_be_left_out() {
     assert!(first.struck.len() > 10 && kinds(&fewer, 1) == kinds(&first, 2));
 }
 
+#[needs::long]
 #[test]
 fn a_server_recovers_its_disk_though_the_others_trim_their_logs_faster_than_it_asks_again() {
     let mut world = calm(20_000);
@@ -408,6 +416,7 @@ fn with_mute(is_mute: impl Fn(usize) -> bool, are_clients_mute: bool) -> Result<
     world.run().map(|findings| findings.silent_ms)
 }
 
+#[needs::long]
 #[test]
 fn a_run_fails_in_which_nobody_is_answered_though_a_majority_can_talk_and_only_then() {
     assert!(with_mute(|_| false, false).unwrap() < 1_000, "nothing is wrong");

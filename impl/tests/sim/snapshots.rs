@@ -24,6 +24,7 @@ fn files(server: &Machine) -> Vec<Slot> {
     server.hardware.borrow().snapshots.slots(GROUP)
 }
 
+#[needs::long]
 #[test]
 fn a_snapshot_that_takes_long_to_write_holds_nobody_up() {
     const TAKES_MS: i64 = 20_000;
@@ -61,6 +62,7 @@ fn a_snapshot_that_takes_long_to_write_holds_nobody_up() {
     assert!((3..=9).contains(&findings.snapshots), "{findings:?}");
 }
 
+#[needs::long]
 #[test]
 fn a_lone_server_that_dies_during_one_snapshot_after_another_keeps_the_last_whole_one() {
     let mut world =
@@ -84,6 +86,7 @@ fn a_lone_server_that_dies_during_one_snapshot_after_another_keeps_the_last_whol
     assert!(world.run().unwrap().snapshots > 5);
 }
 
+#[needs::long]
 #[test]
 fn the_log_in_memory_is_dropped_in_steps_before_a_fetched_snapshot_is_installed() {
     let mut world = calm(60_000);
@@ -154,6 +157,7 @@ fn with_large_state(streams: bool) -> Result<leasehold::sim::Findings, String> {
     world.run()
 }
 
+#[needs::long]
 #[test]
 fn a_large_state_is_written_sent_and_loaded_without_an_election() {
     let findings = with_large_state(true).unwrap();

@@ -85,6 +85,12 @@ fn flap_minority(seed: u64) -> usize {
 }
 
 #[test]
+fn a_flapping_minority_changes_no_leader_in_one_run() {
+    flap_minority(0);
+}
+
+#[needs::long]
+#[test]
 fn a_flapping_minority_changes_no_leader() {
     let changes: Vec<_> = super::seeds::chosen(6).map(flap_minority).collect();
     assert!(changes.iter().sum::<usize>() >= changes.len(), "the leader was hardly refused: {changes:?}");

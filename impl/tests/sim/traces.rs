@@ -70,6 +70,7 @@ fn found(change: impl FnOnce(&mut Opened)) -> Violation {
     violation.clone()
 }
 
+#[needs::long]
 #[test]
 fn servers_that_did_what_their_handlers_said_are_verified_from_any_file_on() {
     let traces = traces(1, 40_000);
@@ -122,6 +123,7 @@ fn a_time_that_was_read_before_its_input_arrived_or_that_went_back_is_found() {
     assert!(back.expected.contains("never go back"), "{back}");
 }
 
+#[needs::long]
 #[test]
 fn an_effect_that_was_left_out_or_carried_out_twice_is_found() {
     let kinds: [fn(&Entry<'_>) -> bool; 2] =
@@ -189,6 +191,7 @@ fn a_disk_that_forgot_what_was_durable_is_found_at_the_next_start() {
     );
 }
 
+#[needs::long]
 #[test]
 fn servers_that_take_different_commands_for_chosen_are_found_though_each_did_what_it_was_told() {
     let (one, other) = (traces(1, SHORT_MS), traces(2, SHORT_MS));

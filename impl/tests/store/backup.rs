@@ -42,6 +42,7 @@ fn set(key: &str, value: &str) -> Step {
     Step::new(key, Action::Put { value: value.into(), lifetime: Lifetime::Endless })
 }
 
+#[needs::long]
 #[test]
 fn a_backup_is_restored_in_batches_and_only_if_it_is_whole() {
     let (mut old, new, pairs) = (Cluster::start(), start_with("groups = 2\n"), lines(10_000, "v"));
@@ -86,6 +87,7 @@ fn of_two_lines_with_one_key_the_later_wins_across_batches() {
     assert!(done(&cluster, &["export"], "") == line(39));
 }
 
+#[needs::long]
 #[test]
 fn after_a_restore_no_revision_repeats_and_no_old_condition_or_watch_is_accepted() {
     let take_lock = |store: &StoreClient| store.steps(vec![set("lock", "held")]).wait().unwrap().0;
@@ -109,6 +111,7 @@ fn after_a_restore_no_revision_repeats_and_no_old_condition_or_watch_is_accepted
 }
 
 /// Transfers between accounts keep their sum. Those that also read cannot be replayed from the log.
+#[needs::long]
 #[test]
 fn an_export_is_one_state_under_transfers_that_never_pause() {
     const ACCOUNTS: u64 = 20_000;

@@ -263,6 +263,7 @@ fn mirror(pairs: &mut Pairs, applied: Applied) {
     }
 }
 
+#[needs::long]
 #[test]
 fn exports_and_moments_split_no_payment_and_miss_no_key_with_any_role_while_keys_move() {
     let server = Server::start(3);

@@ -84,6 +84,7 @@ fn total(cluster: &Cluster) -> i64 {
     text.lines().map(|line| line.split('\t').nth(1).unwrap().parse::<i64>().unwrap()).sum()
 }
 
+#[needs::long]
 #[test]
 fn money_moves_between_groups_while_keys_do_and_its_sum_stays() {
     let mut cluster = start(3, GROUPS);
@@ -128,6 +129,7 @@ fn money_moves_between_groups_while_keys_do_and_its_sum_stays() {
     assert_eq!(total(&cluster), 10 * KEYS as i64);
 }
 
+#[needs::long]
 #[test]
 fn a_group_is_at_the_servers_that_were_named_and_is_reached_by_way_of_any() {
     let mut cluster = start(4, 1);
@@ -174,6 +176,7 @@ fn a_group_is_at_the_servers_that_were_named_and_is_reached_by_way_of_any() {
     assert!(saved.is_success() && said.contains("none of these servers has group 1"), "{said}");
 }
 
+#[needs::long]
 #[test]
 fn a_removed_group_stays_stopped_and_a_client_that_knew_it_finds_its_keys() {
     let mut cluster = start(3, 3);

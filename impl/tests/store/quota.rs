@@ -60,6 +60,7 @@ fn beyond_the_quota_every_port_refuses_growth_by_name_and_serves_reads_and_delet
 }
 
 #[cfg(target_os = "linux")]
+#[needs::long]
 #[test]
 fn under_a_memory_cap_a_client_that_never_stops_is_refused_and_no_server_dies() {
     let mut cluster = Cluster::of(3).production_lease().prepare();

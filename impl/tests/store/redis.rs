@@ -100,6 +100,7 @@ fn any_server_answers_and_one_without_a_quorum_says_so_in_time() {
     assert!(read.starts_with("CLUSTERDOWN"), "{read}");
 }
 
+#[needs::long]
 #[test]
 fn with_clients_named_a_password_decides_who_may_do_what() {
     // The output of `printf secret | sha256sum`.
@@ -190,6 +191,7 @@ struct Operation {
     answered: Option<(u64, u64)>,
 }
 
+#[needs::long]
 #[test]
 fn whatever_was_answered_is_linearizable_while_leaders_are_killed() {
     const CLIENTS: usize = 6;

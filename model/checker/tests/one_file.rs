@@ -90,6 +90,7 @@ fn has_counterexample(variant: &'static Description, bounds: Bounds) -> Option<b
     (outcome.complete() || !outcome.holds()).then_some(!outcome.holds())
 }
 
+#[needs::long]
 #[test]
 fn the_one_file_model_finds_the_listed_variants() {
     for name in FOUND {

@@ -49,6 +49,7 @@ fn counterexamples_of_the_first_release_still_break_their_properties() {
     assert_replayed(&here, &first.join("grant-forgotten.json"), "lease exclusivity");
 }
 
+#[needs::long]
 #[test]
 fn a_released_scope_file_has_the_bounds_that_it_had() {
     let here = scratch("scope");

@@ -29,10 +29,22 @@ pub fn program(name: TokenStream, test: TokenStream) -> TokenStream {
 /// `#[needs::long]`, written above `#[test]`, ignores a long simulation or search unless `WHOLE_TESTS` is set, as in every script of `ci`.
 #[proc_macro_attribute]
 pub fn long(_: TokenStream, test: TokenStream) -> TokenStream {
-    match option_env!("WHOLE_TESTS") {
-        None | Some("" | "0") => prefixed("#[ignore = \"it takes long: ci/build/test.sh runs it\"]", test),
-        Some(_) => test,
+    if runs_long_tests() {
+        test
+    } else {
+        prefixed("#[ignore = \"it takes long: ci/build/test.sh runs it\"]", test)
     }
+}
+
+/// `needs::long_module! { mod frozen; }` leaves a module out unless `WHOLE_TESTS` is set. It is for a release's code, in which a long
+/// test cannot be marked.
+#[proc_macro]
+pub fn long_module(module: TokenStream) -> TokenStream {
+    if runs_long_tests() { module } else { TokenStream::new() }
+}
+
+fn runs_long_tests() -> bool {
+    !matches!(option_env!("WHOLE_TESTS"), None | Some("" | "0"))
 }
 
 fn prefixed(added: &str, test: TokenStream) -> TokenStream {

@@ -195,6 +195,7 @@ impl Counters {
     }
 }
 
+#[needs::long]
 #[test]
 fn a_server_votes_while_any_of_the_users_methods_hangs() {
     for method in ["apply", "snapshot", "restore", "notify"] {
@@ -238,6 +239,7 @@ fn a_slow_query_costs_no_lease_and_is_not_run_for_each_repetition() {
     assert!(knobs.calls("query") <= 2, "one repetition may cross the answer");
 }
 
+#[needs::long]
 #[test]
 fn a_full_backlog_makes_the_node_busy_and_loses_nothing() {
     let all = Counters::of(1, 0, None);
@@ -256,6 +258,7 @@ fn a_full_backlog_makes_the_node_busy_and_loses_nothing() {
     assert_eq!(node.read("").wait().unwrap(), b"137 by 0");
 }
 
+#[needs::long]
 #[test]
 fn long_answers_arrive_and_bad_reads_fail_by_name_wherever_they_are_asked() {
     let all = Counters::of(3, 1, None);
@@ -314,6 +317,7 @@ fn a_callback_may_use_its_node_and_stop_it() {
     assert_eq!([(); 2].map(|()| reported.recv_timeout(TIMEOUT)), [Ok(true); 2]);
 }
 
+#[needs::long]
 #[test]
 fn an_upgrade_or_a_rollback_halts_nobody_and_copies_are_compared_afterwards() {
     for versions in [&[1][..], &[1, 0]] {
@@ -330,6 +334,7 @@ fn an_upgrade_or_a_rollback_halts_nobody_and_copies_are_compared_afterwards() {
     }
 }
 
+#[needs::long]
 #[test]
 fn a_machine_on_its_own_disk_is_neither_replayed_nor_restored_and_is_still_compared() {
     let mut all = Counters::of(3, 0, Some([0; 2]));

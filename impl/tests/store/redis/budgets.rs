@@ -33,6 +33,7 @@ fn narrow(server: SocketAddr) -> TcpStream {
 }
 
 #[cfg(target_os = "linux")]
+#[needs::long]
 #[test]
 fn clients_that_do_not_read_stay_within_the_manuals_memory_and_hold_up_nobody() {
     let server = free_addresses(1).unwrap()[0];

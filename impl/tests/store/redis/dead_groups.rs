@@ -122,16 +122,19 @@ fn assert_blocking_is_explained(cluster: &Cluster, redis: SocketAddr, group: Gro
     }
 }
 
+#[needs::long]
 #[test]
 fn the_others_work_without_the_directory() {
     lose(0);
 }
 
+#[needs::long]
 #[test]
 fn the_others_work_without_a_group_that_coordinates() {
     lose(1);
 }
 
+#[needs::long]
 #[test]
 fn the_others_work_without_a_group_that_only_takes_part() {
     lose(2);

@@ -186,12 +186,14 @@ fn compare(groups: u16, commands: usize, longest: usize) {
 }
 
 #[needs::program("redis-server")]
+#[needs::long]
 #[test]
 fn random_commands_are_answered_as_by_redis() {
     compare(1, 3000, 60);
 }
 
 #[needs::program("redis-server")]
+#[needs::long]
 #[test]
 fn random_commands_are_answered_as_by_redis_with_three_groups() {
     compare(3, 2000, 60);

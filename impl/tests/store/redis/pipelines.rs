@@ -60,6 +60,7 @@ fn during_writes(
     });
 }
 
+#[needs::long]
 #[test]
 fn whoever_sees_a_later_write_of_a_pipeline_sees_the_earlier_ones_in_other_groups() {
     // Short pipelines go group by group, long ones as a transaction.
@@ -76,6 +77,7 @@ fn whoever_sees_a_later_write_of_a_pipeline_sees_the_earlier_ones_in_other_group
     });
 }
 
+#[needs::long]
 #[test]
 fn keys_and_dbsize_see_no_transaction_in_part() {
     let write = |round| {

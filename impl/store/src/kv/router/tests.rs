@@ -192,6 +192,7 @@ fn a_transaction_over_groups_is_refused_whole_if_one_is_full_and_leaves_nothing_
     }
 }
 
+#[needs::long]
 #[test]
 fn partitions_move_in_a_store_beyond_its_quota_and_take_their_share_and_all_their_keys_along() {
     const KEYS: usize = 40_000; // Pages end with keys of other partitions.
@@ -210,6 +211,7 @@ fn partitions_move_in_a_store_beyond_its_quota_and_take_their_share_and_all_thei
     }
 }
 
+#[needs::long]
 #[test]
 fn a_scan_passes_over_any_number_of_expired_keys() {
     let router = router(1);

@@ -204,6 +204,7 @@ fn with_overlapping_moves() -> (History, usize) {
     (history, before)
 }
 
+#[needs::long]
 #[test]
 fn complete_logs_give_the_latest_value_after_overlapping_moves_wherever_their_snapshots_are() {
     let (history, before) = with_overlapping_moves();

@@ -115,6 +115,7 @@ fn a_database_that_is_ahead_or_foreign_is_not_overwritten_once_the_logs_are_trim
     }
 }
 
+#[needs::long]
 #[test]
 fn a_database_of_another_origin_is_refused_and_the_right_one_is_accepted_again() {
     for groups in [1, 2] {
@@ -177,6 +178,7 @@ fn a_rollback_halts_no_copy_that_recalls_results_of_the_other_version() {
     }
 }
 
+#[needs::long]
 #[test]
 fn a_restored_cluster_shows_a_new_server_its_backup_and_shuts_out_a_rehearsal() {
     for groups in [1, 2] {

@@ -7,6 +7,7 @@ use spec::{LocalTime, ServerId};
 
 use super::*;
 
+#[needs::long]
 #[test]
 fn the_largest_value_and_the_largest_key_move_with_their_lifetimes_and_are_listed() {
     let router = router(1);
