@@ -36,6 +36,13 @@ fn long_runs_pass_with_batches_and_thousands_of_steps_each() {
 }
 
 #[test]
+fn a_long_run_finds_a_leader_that_overlooks_a_change_of_members() {
+    let run = "simulate --long --seed 101471798 --first 40179 --walks 1";
+    let codes = ["", "--variant learnt-change-overlooked"].map(|rules| model(&format!("{run} {rules}")).0);
+    assert_eq!(codes, [Some(0), Some(10)]);
+}
+
+#[test]
 fn long_runs_give_the_same_result_with_any_number_of_threads() {
     let [one, three] = [1, 3].map(|it| model(&format!("simulate --long --seed 7 --walks 4 --threads {it}")));
     assert_eq!((one.0, &one), (Some(0), &three));

@@ -447,6 +447,13 @@ pub trait Rules {
         view.epoch == epoch
     }
 
+    /// A leader's commit has closed a gap, above which it had learnt chosen values. Does it apply them before it commits more?
+    ///
+    /// Yes. One of them may be a membership change, after which the votes of its view are void (E3).
+    fn applies_slots_learnt_ahead(&self) -> bool {
+        true
+    }
+
     /// Does a committed membership change end `epoch`, if it was meant to replace the members of the epoch
     /// `replaces`?
     ///

@@ -274,6 +274,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
             self.persist(record, effects);
             if changes {
                 self.commit_change(view, effects);
+            } else if self.durable.history.committed() > slot && self.rules.applies_slots_learnt_ahead() {
+                self.apply_committed(effects); // One of them may end the epoch.
             }
         }
     }

@@ -89,6 +89,10 @@ impl Rules for RulesOf {
         if self.format <= 10 { 3 } else { Paxos.renewals_per_term(config) }
     }
 
+    fn applies_slots_learnt_ahead(&self) -> bool {
+        self.format > 11 && Paxos.applies_slots_learnt_ahead()
+    }
+
     fn asks_after_values(&self) -> bool {
         self.format > 11 && Paxos.asks_after_values()
     }

@@ -244,6 +244,20 @@ pub(super) const QUEUES: &[Scope] = &[
         ..Scope::BASE
     },
     Scope {
+        name: "change-gap",
+        purpose: "a rival learns a change of members before the slot below it, and proposes above it",
+        begun: true,
+        candidates: Some(2),
+        cut: Some([(0, 1); 3]),
+        change: Some((0, 2)),
+        slots: 3,
+        views_each: 2,
+        one_client: true,
+        catch_up_max: Some(1),
+        probes: &[SLOTS, VIEWS, MEMBERS],
+        ..Scope::BASE
+    },
+    Scope {
         name: "second-change",
         purpose: "the members change twice",
         begun: true,

@@ -102,6 +102,7 @@ const TOPICS: &[(&str, &[&str])] = &[
             "widened",
             "members",
             "members-lease",
+            "change-gap",
             "second-change",
             "parts-members",
         ],

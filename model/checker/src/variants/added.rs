@@ -261,4 +261,14 @@ table![
         scope: "lost-removed",
         ..WAITED
     },
+    LearntChangeOverlooked {
+        name: "learnt-change-overlooked",
+        deviation: "a leader that has learnt a membership change above a gap commits later slots with votes of the old members",
+        source: "found by a sampled run",
+        rule: "applies_slots_learnt_ahead",
+        scope: "change-gap",
+        falls: Some("learnt is chosen"),
+        refused: "choose.current",
+        ..BASE
+    },
 ];
