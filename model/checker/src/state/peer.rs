@@ -47,10 +47,11 @@ impl<'a> Peer<'a> {
         };
         let slots = (1..=last.max(proposed).0).map(Slot);
         let by_slot: Vec<_> = slots
-            .map(|slot| (slot, self.holder_knows(slot)))
-            .filter(|&(_, known)| known != self.holder_knows(Slot::LAST))
+            .map(|slot| (slot, self.vote(slot), self.holder_knows(slot)))
+            .filter(|&(_, vote, known)| vote.is_some() || known != self.holder_knows(Slot::LAST))
             .collect();
-        content_hash(&(self.view(), self.epoch(), self.promised(), self.holder_knows(Slot::LAST), by_slot))
+        let (base, beyond) = (self.0.durable.history.base(), self.holder_knows(Slot::LAST));
+        content_hash(&(self.view(), self.epoch(), self.promised(), base, beyond, by_slot))
     }
 
     /// The view that it prepares or leads.
@@ -70,6 +71,17 @@ impl<'a> Peer<'a> {
     /// The view that it has promised durably. A promise that is on its way to the disk may yet be lost.
     pub(crate) fn promised(self) -> View {
         self.0.durable.promised
+    }
+
+    /// Its durable vote in a slot.
+    pub(crate) fn vote(self, slot: Slot) -> Option<(View, Choice)> {
+        let entry = self.0.durable.history.entry(slot).filter(|entry| entry.view > View::NONE)?;
+        Some((entry.view, Choice::from(&entry.command)))
+    }
+
+    /// Whether a compaction or a later vote may have erased what it has reported of a slot to the leader of `view`.
+    pub(crate) fn hides_report(self, slot: Slot, view: View) -> bool {
+        slot <= self.0.durable.history.base() || self.vote(slot).is_some_and(|(voted, _)| voted > view)
     }
 
     /// If it holds the lease: its view, and the value that it knows or recovered for a slot. `None` also for a compacted slot,

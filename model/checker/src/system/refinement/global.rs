@@ -161,10 +161,17 @@ impl Machine {
 
     /// Facts for a proposal: the servers that left lower views by the end of the step, their prior votes, and rival proposals.
     fn promises(&self, around: &Surroundings<'_>, (slot, of, what): (Slot, View, Choice)) -> Case {
-        // A disk that fails no longer shows what its server promised. Nor can a chosen slot's votes be seen: the ghost drops them, and a
-        // server may have compacted or replaced its own. Then only the leader's own count of the promises is judged.
-        let is_hidden = self.disks_fail || around.before.chosen.contains_key(&slot);
-        let asked = if is_hidden { Asked::These(&["fresh"]) } else { Asked::WithOthers };
+        // A disk that fails no longer shows what its server promised: the leader's own count is judged instead.
+        // The votes for a chosen slot are read from the servers. If one hides its vote, only agreement judges the value.
+        let is_hidden =
+            || self.guards.memberships.servers().any(|id| around.before(id).hides_report(slot, of));
+        let asked = if self.disks_fail {
+            Asked::These(&["fresh"])
+        } else if around.before.chosen.contains_key(&slot) && is_hidden() {
+            Asked::These(&["fresh", "members", "quorum"])
+        } else {
+            Asked::WithOthers
+        };
         let mut case = Case::new("propose", asked, [slot.0, view(of), value(what)]);
         let votes = around.before.votes.range((slot, of, Choice::NoOp)..);
         let voted = votes.take_while(|((at, view, _), _)| (*at, *view) == (slot, of));
@@ -178,7 +185,7 @@ impl Machine {
         let others =
             distinct(voted.map(|((.., value), _)| *value).chain(on_its_way).filter(|other| *other != what));
         others.into_iter().for_each(|other| case.is(true, "proposed", [slot.0, view(of), value(other)]));
-        if is_hidden {
+        if self.disks_fail {
             return case;
         }
         let nodes = [around.was, around.is].into_iter();
@@ -188,7 +195,7 @@ impl Machine {
                 continue;
             }
             case.is(true, "promised", [server(id), view(of)]);
-            if let Some((below, vote)) = highest_vote(id, around.before, of, slot) {
+            if let Some((below, vote)) = highest_vote((id, around.before(id)), around.before, of, slot) {
                 case.is(true, "report", [server(id), view(of), slot.0, view(below), value(vote)]);
             }
         }
@@ -204,8 +211,17 @@ fn decided(case: &mut Case, ghost: &Ghost, slots: Range<u64>) {
     }
 }
 
-/// The highest vote below `view` that a server cast in a slot that is not chosen.
-fn highest_vote(id: ServerId, ghost: &Ghost, view: View, slot: Slot) -> Option<(View, Choice)> {
+/// The highest vote below `view` that a server cast in a slot. Once a slot is chosen the ghost drops the votes for the chosen
+/// value, so the server's history is used instead.
+fn highest_vote(
+    (id, server): (ServerId, Peer<'_>),
+    ghost: &Ghost,
+    view: View,
+    slot: Slot,
+) -> Option<(View, Choice)> {
+    if ghost.chosen.contains_key(&slot) {
+        return server.vote(slot).filter(|&(voted, _)| voted < view);
+    }
     let votes = ghost.votes.range((slot, View::NONE, Choice::NoOp)..);
     votes
         .take_while(|((of, in_view, _), _)| *of == slot && *in_view < view)

@@ -61,14 +61,8 @@ impl<'a> Judge<'a> {
         }
         self.machine.guards.judge(self.known(act))?;
         match *act {
-            Act::Propose { slot, view, value } => {
-                self.machine.guards.judge(self.promised(slot, view, value)).map_err(|refused| match refused {
-                    // The machine closes a slot only on a damaged disk. Otherwise it has a report there, which the leader has not read.
-                    Refused::Guard(Guard("propose", "open")) if !self.machine.disks_fail => {
-                        Refused::Guard(Guard("propose", "value"))
-                    }
-                    _ => refused,
-                })
+            Act::Propose { slot, view, value } if self.machine.disks_fail => {
+                self.machine.guards.judge(self.promised(slot, view, value))
             }
             Act::Promise { view } => {
                 self.floor = self.floor.max(view);
