@@ -177,11 +177,13 @@ fn every_twin_does_the_same(twin: impl Fn(&mut Replica<u8>, LocalTime, usize) ->
     });
 }
 
+#[needs::long]
 #[test]
 fn shifting_every_local_time_changes_no_effect() {
     every_twin_does_the_same(|_, _, inputs| Span([0, 1_000_003, -77, -4_000_000_007][inputs % 4]));
 }
 
+#[needs::long]
 #[test]
 fn forgetting_what_has_expired_changes_no_later_effect() {
     every_twin_does_the_same(|replica, now, inputs| {

@@ -254,6 +254,7 @@ mod tests {
     }
 
     proptest! {
+        #[needs::long]
         #[test]
         fn a_snapshot_arrives_whole_however_its_pieces_are_lost_repeated_and_mixed(seed in any::<u64>()) {
             let mut rng = crate::rng::Rng::seeded(seed);

@@ -118,6 +118,7 @@ impl History {
     }
 }
 
+#[needs::long]
 #[test]
 fn wherever_each_log_ends_a_key_has_the_latest_value_that_any_of_them_holds() {
     let (mut history, mut written) = (History::new(true), Vec::new());
