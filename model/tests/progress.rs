@@ -103,6 +103,7 @@ fn faults_are_those_that_the_present_members_survive_and_not_the_founders() {
     assert_eq!(lasso.asked, [ServerId(1), ServerId(2)].into_iter().collect());
 }
 
+#[needs::long]
 #[test]
 fn a_server_whose_new_disk_was_named_may_not_wait_for_a_dead_voter_again() {
     let (_, lasso) = stuck_by("change-forgets-disk");

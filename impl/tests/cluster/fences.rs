@@ -32,6 +32,7 @@ fn a_second_process_on_a_directory_ends_at_once_and_names_the_first() {
     cluster.await_equal();
 }
 
+#[needs::long]
 #[test]
 fn a_server_that_is_alive_twice_is_told_of_by_the_others_and_only_the_one_at_its_address_is_heard() {
     let mut cluster = Cluster::start();
@@ -136,6 +137,7 @@ fn a_leader_that_stood_still_and_hears_only_a_read_knows_by_its_clock_that_its_l
 }
 
 #[cfg(target_os = "linux")]
+#[needs::long]
 #[test]
 fn a_server_without_file_descriptors_sheds_connections_to_its_page_and_replicates_on() {
     use rustix::process::{Resource, Rlimit, prlimit};

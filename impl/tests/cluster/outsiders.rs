@@ -90,6 +90,7 @@ fn await_status(cluster: &Cluster, text: &str) -> Ran {
     })
 }
 
+#[needs::long]
 #[test]
 fn a_server_serves_a_group_that_it_never_joined_or_that_moved_while_it_was_down_or_before_it_recovered() {
     let mut cluster = start(3, 2, 2);

@@ -63,6 +63,7 @@ fn what_servers_write_down_verifies_also_where_they_were_killed_and_is_not_belie
     assert!(said.code == 20 && said.stdout.contains("damaged: "), "{said:?}");
 }
 
+#[needs::long]
 #[test]
 fn half_a_write_at_the_end_of_a_log_is_dropped_and_said_so_and_the_server_catches_up() {
     let mut cluster = Cluster::start();
@@ -157,6 +158,7 @@ fn command(arguments: &[&str]) -> Ran {
     leasehold(arguments).run()
 }
 
+#[needs::long]
 #[test]
 fn the_key_value_commands_print_values_on_stdout_and_the_rest_on_stderr() {
     let cluster = Cluster::start();

@@ -183,6 +183,7 @@ fn an_old_backup_is_found_out_and_the_server_halts_until_it_is_recovered() {
     assert_votes_again(&mut cluster, 90);
 }
 
+#[needs::long]
 #[test]
 fn a_backup_taken_of_the_server_as_it_was_last_started_is_found_out_as_well() {
     let reports = Reports::default();
@@ -237,6 +238,7 @@ fn an_incarnation_that_is_not_above_the_last_is_refused_and_the_least_that_will_
     assert_votes_again(&mut cluster, 50);
 }
 
+#[needs::long]
 #[test]
 fn a_log_that_is_damaged_beyond_repair_is_set_aside_and_recovered() {
     let mut cluster = with_one_down(Cluster::start());

@@ -68,6 +68,7 @@ fn a_lagging_server_fetches_a_snapshot_and_catches_up_while_clients_go_on() {
     });
 }
 
+#[needs::long]
 #[test]
 fn a_server_whose_snapshots_are_all_damaged_says_so_and_makes_up_for_it() {
     let mut cluster = prepare(3).launched();

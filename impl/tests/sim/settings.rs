@@ -116,6 +116,7 @@ fn a_leader_whose_clock_stops_is_replaced_though_no_election_timer_runs_out() {
     }
 }
 
+#[needs::long]
 #[test]
 fn followers_with_idle_disks_do_not_wait_for_a_candidate_that_has_restarted() {
     let (world, sync) = (&mut calmed(ledger_world(&calm(0).plan)), millis(3_000));

@@ -123,6 +123,7 @@ fn the_log_in_memory_is_dropped_in_steps_before_a_fetched_snapshot_is_installed(
     assert!(applied - first_base > 20 && applied - last_base <= 10, "{first_base}, {last_base}, {applied}");
 }
 
+#[needs::long]
 #[test]
 fn a_group_that_falls_quiet_does_not_keep_a_long_log_in_memory() {
     let mut world = calm(60_000);

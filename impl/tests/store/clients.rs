@@ -297,6 +297,7 @@ fn pairs_of_any_bytes_are_imported_listed_exported_and_watched() {
     assert!(code == 0 && out.contains("\"stale\":true") && said.contains("as of slot"), "{out}{said}");
 }
 
+#[needs::long]
 #[test]
 fn an_export_is_the_store_at_one_moment_while_others_write() {
     let cluster = Cluster::start();

@@ -42,6 +42,7 @@ fn key(index: usize) -> String {
     format!("key {index:02}")
 }
 
+#[needs::long]
 #[test]
 fn keys_are_divided_among_the_groups_and_all_are_there_after_a_restart() {
     let mut cluster = start(3, GROUPS);

@@ -146,6 +146,7 @@ fn what_is_no_command_ends_its_connection_and_nothing_else() {
     assert_eq!(other.ask(&["PING"]).unwrap(), Ok(Some("PONG".into())));
 }
 
+#[needs::long]
 #[test]
 fn a_key_lasts_as_long_as_its_lifetime_is_said_to() {
     let (_cluster, doors) = start("");
