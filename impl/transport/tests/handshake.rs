@@ -375,7 +375,6 @@ fn no_attacker_gets_in_reads_repeats_or_rises() {
     assert_eq!(fallen(None, true), BTreeSet::new());
 }
 
-#[needs::long]
 #[test]
 fn each_property_falls_without_its_mechanism() {
     for (without, is_flooded, falls) in [

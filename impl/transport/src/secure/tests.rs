@@ -585,7 +585,6 @@ fn time_to_answer(seed: u64, round_trip: Duration, loss_percent: u32) -> (Durati
 const STEP: Duration = Duration::from_millis(5);
 const SPEAKS_EVERY: Duration = Duration::from_millis(50);
 
-#[needs::long]
 #[test]
 fn a_link_comes_up_within_three_round_trips_and_what_was_lost_and_stays_up() {
     for round_trip in [20, 300, 2_000].map(Duration::from_millis) {
