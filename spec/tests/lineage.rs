@@ -169,6 +169,41 @@ fn a_server_that_has_voted_takes_only_the_lineage_of_its_vote_or_of_a_quorum() {
     );
 }
 
+/// Server 0 of so many, which has voted for a value of its partner, server 1. Then server 1 has gained a lineage.
+fn with_partner(servers: u8) -> Lineage {
+    let (mut lineage, view) = (Lineage::default(), View::new(1, ServerId(1)));
+    lineage.set_members(ServerId(0), &Membership::of((0..servers).map(ServerId).collect()));
+    lineage.on_claim(ServerId(1), None);
+    lineage.on_history_from(ServerId(1));
+    lineage.on_log(&Durable::from_iter([Record::Vote { view, slot: Slot(1), command: update(9, 1) }]));
+    lineage.on_claim(ServerId(1), Some(NEW));
+    lineage
+}
+
+#[test]
+fn a_server_that_has_voted_takes_the_lineage_of_its_partner_among_three_servers() {
+    let mut lineage = with_partner(3);
+    lineage.on_history_from(ServerId(1));
+    assert_eq!(lineage.own(), Some(NEW));
+}
+
+#[test]
+fn a_partner_is_doubted_among_five_servers_after_its_restart_and_while_the_third_lacks_its_lineage() {
+    let (mut restarted, mut contradicted) = (with_partner(3), with_partner(3));
+    restarted.on_restart_of(ServerId(1));
+    contradicted.on_claim(ServerId(2), None);
+    assert_eq!([with_partner(5), restarted, contradicted].map(|it| it.is_foreign(ServerId(1))), [true; 3]);
+}
+
+#[test]
+fn a_leftover_server_that_finds_its_lineage_after_its_first_claim_is_no_partner() {
+    let mut lineage = with_partner(3);
+    lineage.on_claim(ServerId(2), None);
+    lineage.on_claim(ServerId(2), Some(EARLIER));
+    (0..3).for_each(|_| lineage.tick());
+    assert!(lineage.is_foreign(ServerId(2)));
+}
+
 #[test]
 fn only_an_upgraded_server_takes_one_peers_lineage_after_its_first_session_is_trimmed() {
     let snapshot = Net::with_leftover().servers[2].0.snapshot();

@@ -127,6 +127,13 @@ fn an_executor_that_waits_for_a_checkpoint_does_not_count_as_a_copy() {
     pass(3, 117_157..117_158);
 }
 
+/// With this seed, a server votes in the second group, and a cut link keeps the first session from it. Then the third server's disk fills.
+#[needs::long]
+#[test]
+fn a_server_that_has_voted_in_another_group_takes_the_lineage_of_its_partner() {
+    pass(3, 159..160);
+}
+
 /// In memory, or on a disk that keeps all or falls back.
 pub(super) fn subject(seed: u64) -> Rc<Subject> {
     let synced = (!seed.is_multiple_of(3)).then_some([0; 2]);

@@ -5,7 +5,8 @@
 //! the voters stops. A server never changes its lineage.
 //!
 //! A server that has yet to learn that slot takes a peer's lineage if it has voted for that session, or if a quorum has the lineage.
-//! Until then it ignores the peer. So *a server that holds values takes none of another cluster's minority.*
+//! Until then it ignores the peer. So *a server that holds values takes none of another cluster's minority.* A *partner*, which began
+//! the history with this server, has gained its lineage from a further server. Among three servers, those two are a quorum.
 //!
 //! A server without values cannot tell a leftover server from a cluster that began without it. It believes the first peer that sends
 //! history, unless so many voters lack that peer's lineage that no quorum can have chosen the session.
@@ -87,6 +88,8 @@ pub struct Lineage {
     own: Option<u64>,
     /// With each claim's age in ticks.
     claims: BTreeMap<ServerId, (Option<u64>, u8)>,
+    /// The peers whose present start has given this server history, while neither had a lineage.
+    partners: ServerSet,
     /// This server, the first group's voters, and how many of them choose a value.
     group: Option<(ServerId, ServerSet, u8)>,
     /// No slot up to here opens a session.
@@ -142,6 +145,11 @@ impl Lineage {
         }
     }
 
+    /// A peer has started again, perhaps from another cluster's disk.
+    pub fn on_restart_of(&mut self, peer: ServerId) {
+        self.partners.remove(peer);
+    }
+
     /// The interval has passed at which servers repeat their claims.
     pub fn tick(&mut self) {
         self.claims.values_mut().for_each(|(_, age)| *age = FRESH_TICKS.min(*age + 1));
@@ -165,10 +173,15 @@ impl Lineage {
     pub fn is_foreign(&self, peer: ServerId) -> bool {
         let is_doubted = |offer| match self.evidence {
             _ if self.is_upgraded && self.is_trimmed => false,
-            Evidence::Values => true,
-            Evidence::Empty | Evidence::Lost => self.lacks_quorum(offer),
+            Evidence::Values if !self.speaks_for_quorum(peer) => true,
+            Evidence::Values | Evidence::Empty | Evidence::Lost => self.lacks_quorum(offer),
         };
         self.is_apart(peer) || self.offer(peer).is_some_and(is_doubted)
+    }
+
+    /// Whether a peer is a partner, and makes a quorum with the server from which it has its lineage.
+    fn speaks_for_quorum(&self, peer: ServerId) -> bool {
+        self.partners.contains(peer) && self.group.is_some_and(|(_, _, quorum)| quorum <= 2)
     }
 
     /// Whether too few voters can have this lineage. A voter that chose the session takes the lineage as soon as it hears of it.
@@ -184,6 +197,9 @@ impl Lineage {
 
     /// The server takes a message that [brings history](brings_history).
     pub fn on_history_from(&mut self, peer: ServerId) {
+        if !self.is_settled() && self.claims.get(&peer).is_some_and(|&(claim, _)| claim == self.own) {
+            self.partners.insert(peer);
+        }
         self.own = self.offer(peer).filter(|_| !self.is_foreign(peer)).or(self.own);
     }
 

@@ -91,6 +91,10 @@ const SNAPSHOT_WITHOUT_LINEAGE: Mistake = Mistake {
 };
 const DOUBTED_PEER_HEARD: Mistake =
     Mistake { name: "doubted-peer-heard", instead: "a server without a lineage takes any peer's values" };
+const PARTNER_DOUBTED: Mistake = Mistake {
+    name: "partner-doubted",
+    instead: "a server doubts the lineage of a peer with which it began the history",
+};
 
 const RUNS: usize = 2_000;
 /// The term of a lease, in ticks. All other times follow from it.

@@ -149,9 +149,10 @@ impl Peers {
         now: LocalTime,
         endpoint: &mut Endpoint<impl Network>,
     ) -> bool {
-        let Some(peer) = self.get_mut(from) else { return false };
+        let Some(peer) = self.peers.get_mut(usize::from(from.0)) else { return false };
         if peer.fence.is_new(generation) {
             peer.settings = Agreement::Unknown; // It may have been reconfigured.
+            self.lineage.on_restart_of(from);
         }
         match peer.fence.hear(generation, now) {
             Ok(()) => true,

@@ -3,7 +3,7 @@
 use std::mem;
 
 use spec::internal::lineage;
-use spec::{Command, Input, Record, ServerId, SessionId, Slot, Update};
+use spec::{Command, Input, Message, Record, ServerId, SessionId, Slot, Update};
 
 use super::disk::{Disk, backup};
 use super::faults::Fault;
@@ -13,8 +13,8 @@ use super::provenance::{EMPTY_IGNORES, OUTGROWN_HALTS, VOTER_IGNORES, values};
 use super::server::{Process, Server};
 use super::surroundings::Surroundings;
 use super::{
-    Cluster, DOUBTED_PEER_HEARD, EXTENT_IGNORED, LINEAGE_IS_CHECKSUM, REPORT_EVERY, SNAPSHOT_WITHOUT_LINEAGE,
-    STARTS_FORGOTTEN, TERM, sample,
+    Cluster, DOUBTED_PEER_HEARD, EXTENT_IGNORED, LINEAGE_IS_CHECKSUM, PARTNER_DOUBTED, REPORT_EVERY,
+    SNAPSHOT_WITHOUT_LINEAGE, STARTS_FORGOTTEN, TERM, sample,
 };
 use crate::decisions::world::Decision;
 
@@ -30,9 +30,13 @@ pub(in crate::decisions) const LINEAGE: Decision = Decision {
     name: "lineage",
     handler: "integrity/lineage.rs",
     claim: "a cluster gets one lineage, and a server with values takes none of a leftover server",
-    mistakes: &[LINEAGE_IS_CHECKSUM, SNAPSHOT_WITHOUT_LINEAGE, DOUBTED_PEER_HEARD],
-    explore: |task| sample(task, 1_500, &[EMPTY_IGNORES, VOTER_IGNORES], Cluster::run_anew),
+    mistakes: &[LINEAGE_IS_CHECKSUM, SNAPSHOT_WITHOUT_LINEAGE, DOUBTED_PEER_HEARD, PARTNER_DOUBTED],
+    explore: |task| sample(task, 3_000, &[EMPTY_IGNORES, VOTER_IGNORES], Cluster::run_anew),
 };
+
+fn values_of(server: &Server) -> usize {
+    values(&server.disk, server.process.as_ref().map_or(&[], |it| &it.unsynced))
+}
 
 /// Rolled-back disks.
 impl Cluster {
@@ -136,7 +140,10 @@ impl Cluster {
             self.leave_over(new, backups[1]);
         }
         self.servers[0].start_at = self.around.random.pick(&[0, 0, 0, 3 * TERM, 9 * TERM]);
-        while self.around.now < 9 * TERM {
+        // A server may die when the faults end, also soon after the first session.
+        let soon = self.around.sessions_from + self.around.random.time_up_to(2 * TERM);
+        let faults_end = self.around.random.pick(&[9 * TERM, 9 * TERM, soon]);
+        while self.around.now < faults_end {
             let server = self.around.random.below(new);
             if self.around.random.one_in(odds) {
                 let fault = if self.around.random.one_in(16) && new == servers {
@@ -229,10 +236,9 @@ impl Cluster {
             if matches!(packet, Packet::Greeting(_)) {
                 around.provenance.on_greeted(to, from.server, around.now);
             }
-            return server.receive(from, packet, around);
+            return self.deliver_among_the_new(from, to, packet);
         };
-        let values = |it: &Server| values(&it.disk, it.process.as_ref().map_or(&[], |it| &it.unsynced));
-        let (before, lineage) = (values(server), server.disk.lineage);
+        let (before, lineage) = (values_of(server), server.disk.lineage);
         let is_exposed = around.provenance.is_exposed(
             to,
             &server.disk,
@@ -242,11 +248,27 @@ impl Cluster {
         );
         server.receive(from, packet, around);
         let takes_lineage = lineage != server.disk.lineage && server.disk.lineage == leftover.disk.lineage;
-        if values(server) > before || takes_lineage {
+        if values_of(server) > before || takes_lineage {
             around.oracle.tell(format!("server {to} takes the history of server {}", from.server));
             around.oracle.is_history_void |= is_exposed;
             around.oracle.fail("a server that could know better has taken another cluster's history");
         }
+    }
+
+    /// Hands over a packet of the new cluster, and sees whether its receiver becomes the sender's partner.
+    fn deliver_among_the_new(&mut self, from: Sender, to: ServerId, packet: Packet) {
+        let theirs = self.servers[usize::from(from.server.0)].disk.lineage;
+        let (server, around) = (&mut self.servers[usize::from(to.0)], &mut self.around);
+        let is_proposal = matches!(packet, Packet::Protocol(Message::Propose { .. }));
+        let pair = server.process.as_ref().map(|it| (it.sender, from)).filter(|pair| {
+            is_proposal
+                && from.server != to
+                && server.disk.lineage == theirs
+                && !around.provenance.partners.contains(pair)
+        });
+        let before = pair.map(|_| values_of(server));
+        server.receive(from, packet, around);
+        around.provenance.partners.extend(pair.filter(|_| Some(values_of(server)) > before));
     }
 
     /// Of the first `new` servers, one may die for good. The operator may then have to copy a lineage.
@@ -271,8 +293,15 @@ impl Cluster {
         let dead = self.servers.iter().filter(|it| it.start_at == i64::MAX).count() - self.leftovers.len();
         let lineage =
             self.servers.iter().filter(|it| it.start_at < i64::MAX).filter_map(|it| it.disk.lineage).min();
-        let asks =
-            |it: &Process| dead > 0 && it.peers.has_doubts() && it.replica.history().last() > Slot::NONE;
+        let running = self.running();
+        let mut partners = self.around.provenance.partners.clone();
+        partners.retain(|(_, partner)| self.servers.len() == 3 && running.contains(partner));
+        let asks = |it: &Process| {
+            dead > 0
+                && it.peers.has_doubts()
+                && it.replica.history().last() > Slot::NONE
+                && partners.iter().all(|&(voter, _)| voter != it.sender)
+        };
         let mut has_copied = false;
         for server in self.servers.iter_mut().filter(|it| it.process.as_ref().is_some_and(asks)) {
             self.around

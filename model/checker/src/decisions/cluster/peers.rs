@@ -9,7 +9,8 @@ use super::packet::{Greeting, Packet, Sender};
 use super::provenance::Halt;
 use super::surroundings::Surroundings;
 use super::{
-    DOUBTED_PEER_HEARD, EXTENT_IGNORED, REPORT_EVERY, SNAPSHOT_WITHOUT_LINEAGE, STARTS_FORGOTTEN, TERM,
+    DOUBTED_PEER_HEARD, EXTENT_IGNORED, PARTNER_DOUBTED, REPORT_EVERY, SNAPSHOT_WITHOUT_LINEAGE,
+    STARTS_FORGOTTEN, TERM,
 };
 
 /// As with the default lease.
@@ -113,6 +114,9 @@ impl Peers {
         let fence = &mut self.fences[usize::from(peer.0)];
         if fence.is_new(generation) {
             self.greeted.remove(peer);
+        }
+        if fence.is_new(generation) || around.variant.is(PARTNER_DOUBTED) {
+            self.lineage.on_restart_of(peer);
         }
         match (fence.hear(generation, LocalTime(around.now * NANOSECONDS_PER_TICK)), packet) {
             (Err(Some(fenced)), _) => around.send(self.me, peer, Packet::Fenced(fenced)),

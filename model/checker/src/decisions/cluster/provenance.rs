@@ -3,6 +3,7 @@
 //! It does not demand what no server can know:
 //! - A copy of a disk that was started as often as the original shows only in its report.
 //! - A server without values believes a leftover server, unless it hears a majority of new ones. So does a recovered server.
+//! - A server with values doubts a lineage that only a dead server could confirm, unless its partner among three servers has it.
 //! - A restored server has no values if a snapshot covers all its slots, and those have changed nothing.
 
 use std::collections::BTreeSet;
@@ -38,6 +39,8 @@ pub(super) struct Provenance {
     greeted_at: LiteMap<(ServerId, ServerId), i64>,
     /// Who has taken a packet of whom.
     pub(super) heard: BTreeSet<(ServerId, ServerId)>,
+    /// Starts that have voted, each with the start that proposed the value, while both disks had the same lineage or none.
+    pub(super) partners: Vec<(Sender, Sender)>,
     pub(super) rolled_back: ServerSet,
     pub(super) left_over: ServerSet,
     pub(super) stopped_as_foreign: ServerSet,
