@@ -1,5 +1,5 @@
 # Tests of docs/deploy/alerts.yml for `promtool test rules`, at the intervals of docs/operate.md. ci/cluster/alerts.sh runs them.
-rule_files: [../docs/deploy/alerts.yml]
+rule_files: [../../docs/deploy/alerts.yml]
 evaluation_interval: 10s
 tests:
   - name: writes wait, whatever the words
