@@ -698,6 +698,14 @@ pub trait Rules {
         true
     }
 
+    /// An acceptor has limited room for votes above a gap. Do the chosen values that it has learnt above the gap take any of it?
+    ///
+    /// No. A server that waits for a snapshot may learn all later values first, and its leader may need its votes meanwhile. Safety
+    /// does not rest on it.
+    fn chosen_values_take_room(&self) -> bool {
+        false
+    }
+
     /// Does a recovering server ask for the next piece of a report, given whether this piece has ended its epoch?
     ///
     /// Only if it has not. The recovery then begins anew, and nobody is asked to tell before the new voters have noted (K2).

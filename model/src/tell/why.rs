@@ -79,7 +79,7 @@ fn harm(state: &State, found: &Lasso) -> Option<String> {
             let (message, lacks) = durability::uncovered(&was, input, local, false)?;
             Some(format!("server {server} sends {}, but {lacks}", words::message(&message)))
         }
-        ANSWERS => Some(left_waiting(&was, local, "the last event")),
+        ANSWERS => Some(left_waiting(&was, input, local, "the last event")),
         _ => None,
     }
 }
@@ -424,12 +424,18 @@ fn unanswered(system: &System, run: &Steps) -> Option<String> {
     let property = place(ANSWERS)?;
     let (number, before, server, local) =
         steps(system, run).find(|(number, ..)| !system.holds(property, &run[*number].0))?;
-    Some(left_waiting(&before.nodes[usize::from(server.0)], local, &format!("step {number}")))
+    let Some(Action::At(_, input)) = run[number - 1].1 else { return None };
+    Some(left_waiting(&before.nodes[usize::from(server.0)], input, local, &format!("step {number}")))
 }
 
 /// How a step leaves a client without an answer.
-fn left_waiting(was: &Node, local: &Local, step: &str) -> String {
+fn left_waiting(was: &Node, input: Input, local: &Local, step: &str) -> String {
     let server = was.replica.config().me;
+    if internal::withholds_vote(was, input, &local.effects) {
+        return format!(
+            "in {step} server {server} ignores a proposal though it holds no open vote, so a leader that needs the vote waits"
+        );
+    }
     if was.readable.is_some() && local.node.holder && local.node.readable.is_none() {
         return format!(
             "the vote of {step} makes reads wait at server {server}, so a stream of votes can starve them"

@@ -100,7 +100,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
     pub(crate) fn has_room_ahead(&self, slot: Slot) -> bool {
         let (history, config) = (&self.durable.history, &self.config);
         let near = slot.0 - history.committed().0 <= config.slots_ahead_max;
-        let light = history.ahead_bytes() < config.window_bytes.saturating_mul(WINDOWS_AHEAD);
+        let held =
+            if self.rules.chosen_values_take_room() { history.ahead_bytes() } else { history.open_bytes() };
+        let light = held < config.window_bytes.saturating_mul(WINDOWS_AHEAD);
         near && (light || slot == history.committed().next() || history.entry(slot).is_some())
     }
 
@@ -174,6 +176,16 @@ mod tests {
         };
         assert_eq!((2..100).filter(|&slot| votes(1, slot)).count(), WINDOWS_AHEAD);
         assert_eq!([1, 2, 99].map(|slot| votes(2, slot)), [true, true, false]);
+    }
+
+    #[test]
+    fn chosen_values_above_a_gap_leave_an_acceptor_all_its_room_for_votes() {
+        let mut replica = start(Config { window_bytes: 24, ..three() });
+        give(&mut replica, OTHER, Message::Commit { first: Slot(2), commands: (2..100).map(open).collect() });
+        let votes = |&slot: &u64| {
+            !give(&mut replica, OTHER, propose(View::new(1, OTHER), slot, open(slot))).is_empty()
+        };
+        assert_eq!((100..200).filter(votes).count(), WINDOWS_AHEAD);
     }
 
     #[test]

@@ -3,6 +3,7 @@
 
 use alloc::collections::{BTreeMap, VecDeque};
 use core::fmt;
+use core::hash::{Hash, Hasher};
 use core::ops::Bound::{Excluded, Included, Unbounded};
 
 use serde::{Deserialize, Serialize};
@@ -60,6 +61,12 @@ pub struct Entry<V> {
     pub committed: bool,
 }
 
+impl<V: Value> Entry<V> {
+    fn open_bytes(&self) -> usize {
+        if self.committed { 0 } else { self.command.size_bytes() }
+    }
+}
+
 impl<V: fmt::Debug> fmt::Debug for Entry<V> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mark = if self.committed { "!" } else { "?" };
@@ -80,6 +87,29 @@ pub struct History<V> {
     committed: Slot,
     /// About how many bytes the values above `committed` take.
     ahead_bytes: usize,
+    /// The part of `ahead_bytes` that is not known to be chosen.
+    #[serde(skip)]
+    open_bytes: Cached,
+}
+
+/// A sum that follows from the entries, so histories are compared and encoded without it. A decoded history lacks the sum.
+#[derive(Clone, Copy, Default, Eq)]
+struct Cached(Option<usize>);
+
+impl Cached {
+    fn replace_part(&mut self, before: usize, after: usize) {
+        self.0 = self.0.map(|sum| sum + after - before);
+    }
+}
+
+impl PartialEq for Cached {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Hash for Cached {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
 impl<V> Default for History<V> {
@@ -91,6 +121,7 @@ impl<V> Default for History<V> {
             below: BTreeMap::new(),
             committed: Slot::NONE,
             ahead_bytes: 0,
+            open_bytes: Cached(Some(0)),
         }
     }
 }
@@ -161,6 +192,11 @@ impl<V> History<V> {
 }
 
 impl<V: Value> History<V> {
+    /// About how many bytes the votes take whose values are not known to be chosen.
+    pub(crate) fn open_bytes(&self) -> usize {
+        self.open_bytes.0.unwrap_or_else(|| self.count_open())
+    }
+
     /// Notes a vote (`handle_propose_msg`, Figure 5.4). A committed slot keeps its value.
     pub(crate) fn vote(&mut self, view: View, slot: Slot, command: Command<V>) {
         if self.committed_command(slot).is_none() {
@@ -182,11 +218,15 @@ impl<V: Value> History<V> {
         }
         let first = self.index(self.committed.next()).unwrap_or(0);
         let last = self.index(slot).map_or(0, |last| last + 1);
+        let mut mark = |entry: &mut Entry<V>| {
+            self.open_bytes.replace_part(entry.open_bytes(), 0);
+            entry.committed = true;
+        };
         if !self.below.is_empty() {
             let below = self.below.range_mut((Excluded(self.committed), Included(slot)));
-            below.for_each(|(_, entry)| entry.committed = true);
+            below.for_each(|(_, entry)| mark(entry));
         }
-        self.entries.iter_mut().take(last).skip(first).flatten().for_each(|entry| entry.committed = true);
+        self.entries.iter_mut().take(last).skip(first).flatten().for_each(mark);
         self.advance();
     }
 
@@ -227,14 +267,21 @@ impl<V: Value> History<V> {
 
     fn count_ahead(&mut self) {
         self.ahead_bytes = self.above(self.committed).map(|(_, entry)| entry.command.size_bytes()).sum();
+        self.open_bytes = Cached(Some(self.count_open()));
+    }
+
+    fn count_open(&self) -> usize {
+        self.above(self.committed).map(|(_, entry)| entry.open_bytes()).sum()
     }
 
     /// Puts an entry into its slot, unless that is compacted.
     fn put(&mut self, slot: Slot, entry: Entry<V>) {
         debug_assert!(slot > Slot::NONE, "slots start at 1");
         if slot > self.committed {
-            let before = self.entry(slot).map_or(0, |entry| entry.command.size_bytes());
+            let (before, open_before) =
+                self.entry(slot).map_or((0, 0), |held| (held.command.size_bytes(), held.open_bytes()));
             self.ahead_bytes = self.ahead_bytes + entry.command.size_bytes() - before;
+            self.open_bytes.replace_part(open_before, entry.open_bytes());
         }
         if self.index(slot).is_some_and(|index| index.saturating_sub(self.entries.len()) > DENSE_GAP_MAX) {
             let held = (self.floor.0 + 1..).zip(self.entries.drain(..));
@@ -436,5 +483,28 @@ mod tests {
         history.compact(Slot(2));
         history.learn(Slot(2), open(7));
         assert_eq!(history.ahead_bytes(), 24);
+    }
+
+    #[test]
+    fn open_bytes_count_each_vote_until_its_value_is_chosen_or_lost_also_in_a_decoded_history() {
+        type Change = fn(&mut History<u8>);
+        let changes: [(Change, usize); 8] = [
+            (|it| (2..=7).for_each(|slot| it.vote(OLD, Slot(slot), open(slot))), 6),
+            (|it| it.vote(NEW, Slot(2), open(9)), 6),
+            (|it| it.learn(Slot(3), open(3)), 5),
+            (|it| it.learn(Slot(8), open(8)), 5),
+            (|it| it.commit_up_to(Slot(4)), 3),
+            (|it| it.learn(Slot(1), open(1)), 3),
+            (|it| it.lose(Slot(5), false), 2),
+            (|it| it.compact(Slot(6)), 1),
+        ];
+        let mut history = History::default();
+        for (change, votes) in changes {
+            let mut decoded = History { open_bytes: Cached::default(), ..history.clone() };
+            change(&mut history);
+            change(&mut decoded);
+            assert_eq!([history.open_bytes(), decoded.open_bytes()], [votes * 24; 2]);
+            assert_eq!(history, decoded);
+        }
     }
 }

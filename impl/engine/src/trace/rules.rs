@@ -97,6 +97,10 @@ impl Rules for RulesOf {
         self.format > 11 && Paxos.asks_after_values()
     }
 
+    fn chosen_values_take_room(&self) -> bool {
+        self.format <= 11 || Paxos.chosen_values_take_room()
+    }
+
     fn grants_bind_across_views(&self) -> bool {
         self.format > 11 && Paxos.grants_bind_across_views()
     }
@@ -130,7 +134,7 @@ impl RulesOf {
 mod tests {
     use spec::{
         Change, Command, DiskLoss, Durable, Effect, Effects, Input, LocalTime, Membership, Message, Record,
-        ServerId, Timer,
+        ServerId, SessionId, Timer, Update,
     };
 
     use super::*;
@@ -176,6 +180,16 @@ mod tests {
         let said =
             after(&Durable::default(), &inputs).map(|(_, effects)| effects.as_slice().iter().any(hears));
         assert_eq!(said, [true, true, false, false]);
+    }
+
+    #[test]
+    fn in_old_formats_chosen_values_above_a_gap_take_the_room_for_votes() {
+        let long = Update { session: SessionId(Slot(1)), sequence: 1, value: vec![0; 8 << 20].into() };
+        let durable = Durable::from_iter([Record::Learnt { slot: Slot(2), command: Command::Update(long) }]);
+        let (view, slot) = (View::new(1, OTHER), Slot(3));
+        let propose = receive(Message::Propose { view, slot, command: Command::NoOp, committed: Slot::NONE });
+        let votes = after(&durable, &[propose]).map(|(replica, _)| replica.history().entry(slot).is_some());
+        assert_eq!(votes, [false, false, false, true]);
     }
 
     #[test]

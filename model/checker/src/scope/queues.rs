@@ -104,6 +104,19 @@ pub(super) const QUEUES: &[Scope] = &[
         ..Scope::BASE
     },
     Scope {
+        name: "learnt-ahead",
+        purpose: "like bytes-ahead, but the acceptor also learns chosen values above its gap",
+        begun: true,
+        views: 1,
+        candidates: Some(1),
+        slots: 4,
+        updates: 4,
+        part_votes: Some(1),
+        limits: Limits { window_values: Some(1), timers: true, repeats: true, ..Limits::NONE },
+        probes: &[SLOTS, "a proposal is too many bytes ahead"],
+        ..Scope::BASE
+    },
+    Scope {
         name: "read-queue",
         purpose: "three reads without a lease arrive at a queue that holds two",
         begun: true,

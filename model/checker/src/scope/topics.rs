@@ -86,6 +86,7 @@ const TOPICS: &[(&str, &[&str])] = &[
             "full-queue",
             "slots-ahead",
             "bytes-ahead",
+            "learnt-ahead",
             "short-messages",
             "three-slots",
             "three-slots-cut",

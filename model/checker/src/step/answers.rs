@@ -15,7 +15,8 @@ pub(crate) fn submitted(scope: &Scope, input: Input) -> Option<RequestId> {
     }
 }
 
-/// Whether a step drops a request or a read that waited, or has just come, or starves reads. A restart may: it breaks the clients' connections.
+/// Whether a step drops a request or a read that waited, or has just come, starves reads, or withholds a vote. A restart may: it
+/// breaks the clients' connections.
 pub(crate) fn drops_client(
     (was, is): (&Node, &Node),
     (input, submitted): (Input, Option<RequestId>),
@@ -30,7 +31,24 @@ pub(crate) fn drops_client(
     !matches!(input, Input::Crash(_) | Input::Wipe | Input::Damage(_))
         && (was.replica.waiting().chain(submitted).any(is_dropped)
             || lost_reads((was, is), input, effects) > 0
-            || starves_reads((was, is), input))
+            || starves_reads((was, is), input)
+            || withholds_vote(was, input, effects))
+}
+
+/// Whether an acceptor ignores a proposal of the view that it has promised, although it holds no open vote and the slot is near enough.
+pub fn withholds_vote(was: &Node, input: Input, effects: &[Effect<Value>]) -> bool {
+    let Input::Deliver(sent) = input else { return false };
+    let Message::Propose { view, slot, .. } = sent.message else { return false };
+    let (replica, history) = (&was.replica, was.replica.history());
+    let is_asked = view == replica.durable().promised
+        && view.epoch == replica.epoch().name
+        && sent.incarnation >= replica.durable().incarnation_of(replica.config().me, sent.from)
+        && replica.recovering().is_none()
+        && replica.repairing().is_none();
+    is_asked
+        && !effects.iter().any(|it| matches!(it, Effect::Send { .. }))
+        && slot.0.saturating_sub(history.committed().0) <= replica.config().slots_ahead_max
+        && history.above(history.committed()).all(|(_, entry)| entry.committed)
 }
 
 /// Whether a vote makes reads wait that the holder of a lease would have served before. Under load there is always another vote.

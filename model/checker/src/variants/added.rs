@@ -271,4 +271,13 @@ table![
         refused: "choose.current",
         ..BASE
     },
+    ChosenValuesTakeRoom {
+        name: "chosen-values-take-room",
+        deviation: "chosen values above a gap use up an acceptor's room for votes, so its leader waits until the gap is closed",
+        source: "found by a storm",
+        rule: "chosen_values_take_room",
+        scope: "learnt-ahead",
+        falls: Some("answers"),
+        ..WAITED
+    },
 ];
