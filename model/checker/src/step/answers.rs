@@ -35,7 +35,8 @@ pub(crate) fn drops_client(
             || withholds_vote(was, input, effects))
 }
 
-/// Whether an acceptor ignores a proposal of the view that it has promised, although it holds no open vote and the slot is near enough.
+/// Whether an acceptor ignores a proposal of the view that it has promised, although it holds no open vote, and the slot is
+/// open and near enough.
 pub fn withholds_vote(was: &Node, input: Input, effects: &[Effect<Value>]) -> bool {
     let Input::Deliver(sent) = input else { return false };
     let Message::Propose { view, slot, .. } = sent.message else { return false };
@@ -47,7 +48,8 @@ pub fn withholds_vote(was: &Node, input: Input, effects: &[Effect<Value>]) -> bo
         && replica.repairing().is_none();
     is_asked
         && !effects.iter().any(|it| matches!(it, Effect::Send { .. }))
-        && slot.0.saturating_sub(history.committed().0) <= replica.config().slots_ahead_max
+        && !history.is_committed(slot)
+        && slot.0 - history.committed().0 <= replica.config().slots_ahead_max
         && history.above(history.committed()).all(|(_, entry)| entry.committed)
 }
 

@@ -113,7 +113,7 @@ pub const PROPERTIES: &[Property] = &[
     },
     Property {
         name: ANSWERS,
-        says: "A request or read waits at its server until it is answered, or until that server restarts. No vote makes a read under a lease wait. An acceptor with no open vote ignores no proposal that is within its limit of slots.",
+        says: "A request or read waits at its server until it is answered, or until that server restarts. No vote makes a read under a lease wait. An acceptor with no open vote ignores no proposal for an open slot within its limit.",
         holds: |seen| seen.ghost.broken & UNANSWERED == 0,
     },
     Property { name: NO_PANIC, says: "No handler panics.", holds: |seen| seen.ghost.broken & PANICKED == 0 },
