@@ -11,7 +11,7 @@
 # The parts are `programs`, `commands`, `files` and `keys`. PROGRAMS=DIRECTORY has its `leasehold`, `model` and `benches`, if they are built.
 source "$(dirname "$0")/../env.sh"
 
-readonly RELEASES=(4d49e32 06474b6 e29b85a 56a154b f578dc5 27fee3b)
+readonly RELEASES=(4d49e32 06474b6 e29b85a 56a154b f578dc5 27fee3b 83fbb67)
 readonly LAST_RELEASE=${RELEASES[-1]} REDIS_PY_VERSION=8.2.1
 directory=$(realpath -m "${CARGO_TARGET_DIR:-target}/releases")
 mkdir -p "$directory"

@@ -196,11 +196,13 @@ fn a_released_trace_is_replayed_to_its_end() {
 }
 
 #[test]
-fn the_trace_of_27fee3b_has_format_11() {
-    let files = fs::read_dir(recorded::directory("27fee3b").join("trace")).unwrap();
-    let files = files.map(|entry| fs::read(entry.unwrap().path()).unwrap());
-    let formats: BTreeSet<_> = files.filter_map(|bytes| Some(bytes.strip_prefix(b"LEASTRC")?[0])).collect();
-    assert_eq!(formats, [11].into());
+fn the_traces_of_27fee3b_and_83fbb67_have_formats_11_and_12() {
+    for (release, format) in [("27fee3b", 11), ("83fbb67", 12)] {
+        let files = fs::read_dir(recorded::directory(release).join("trace")).unwrap();
+        let files = files.map(|entry| fs::read(entry.unwrap().path()).unwrap());
+        let formats: BTreeSet<_> = files.filter_map(|it| Some(it.strip_prefix(b"LEASTRC")?[0])).collect();
+        assert_eq!(formats, [format].into());
+    }
 }
 
 /// Asserts the verdict on what simulated servers of a release wrote while a rule gave an answer that it no longer gives. Returns a

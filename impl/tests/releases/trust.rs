@@ -14,7 +14,7 @@ use leasehold::storage::wal::Identity;
 use leasehold::testbed::free_addresses;
 use leasehold::{Node, NodeConfig, Reason, StateMachine, data};
 use serde::{Deserialize, Serialize};
-use spec::{SessionId, Slot};
+use spec::{ServerId, SessionId, Slot};
 
 use super::installation::Installation;
 use super::recorded;
@@ -32,6 +32,9 @@ struct Journal {
     origin: Option<u64>,
     #[serde(skip)]
     file: Option<PathBuf>,
+    /// The result of every update.
+    #[serde(skip)]
+    result: Vec<u8>,
 }
 
 impl Journal {
@@ -50,7 +53,7 @@ impl StateMachine for Journal {
         self.updates.extend(update);
         self.applied = slot;
         self.save();
-        Vec::new()
+        self.result.clone()
     }
 
     fn query(&self, _: &[u8]) -> Vec<u8> {
@@ -169,7 +172,11 @@ fn record_heir(to: &Path, groups: u16) {
     let (here, addresses) = (Installation::empty(), free_addresses(3).unwrap());
     let start = |server| start(config(&here, server, &addresses, groups), Journal::default()).unwrap();
     let (source, third) = (start(1), start(2));
-    (0..UPDATES).for_each(|update| _ = source.propose(vec![update]).wait().unwrap());
+    for update in 0..UPDATES {
+        source.propose(vec![update]).wait().unwrap();
+        // Behind several leaders, a checkpoint waits until the copies have been compared.
+        std::thread::sleep(std::time::Duration::from_millis(30));
+    }
     [source, third].into_iter().for_each(|node| node.stop().unwrap());
     // After a restart, server 1 has only a snapshot of the first slots.
     let (heir, source) = (start(0), start(1));
@@ -229,5 +236,38 @@ fn released_servers_that_merge_groups_continue_from_a_log_with_notes_of_an_inher
         nodes[0].propose(vec![UPDATES]).wait().unwrap();
         assert_eq!(nodes[1].read("").wait().unwrap(), Vec::from_iter(0..=UPDATES));
         nodes.into_iter().for_each(|node| node.stop().unwrap());
+    }
+}
+
+fn disputers(node: &Node) -> Vec<ServerId> {
+    node.report().map_or(Vec::new(), |report| report.groups[0].disputers.iter().collect())
+}
+
+/// The results of server 1 differ from those of server 0, and server 2 is down.
+fn record_dispute(to: &Path) {
+    let (here, addresses) = (Installation::empty(), free_addresses(3).unwrap());
+    let nodes = [0, 1].map(|server| {
+        let journal = Journal { result: vec![server], ..Journal::default() };
+        start(config(&here, server, &addresses, 1), journal).unwrap()
+    });
+    let _pending: Vec<_> = (0..UPDATES).map(|update| nodes[0].propose(vec![update])).collect();
+    wait_until("server 0 is in a dispute", || !disputers(&nodes[0]).is_empty());
+    nodes.into_iter().for_each(|node| node.stop().unwrap());
+    here.record_data(to);
+}
+
+#[test]
+fn a_released_dispute_and_the_file_starts_outlast_a_start() {
+    if let Ok(release) = std::env::var("RECORD_RELEASE") {
+        record_dispute(&recorded::directory(&release).join("dispute"));
+    }
+    for path in recorded::since("83fbb67", "dispute") {
+        let here = Installation::of(&path);
+        let node = start(config(&here, 0, &free_addresses(3).unwrap(), 1), Journal::default()).unwrap();
+        wait_until("the dispute is reported", || disputers(&node) == [ServerId(1)]);
+        let [then, now] = [path.join("0/starts"), here.path("0/starts")];
+        wait_until("this start is noted", || recorded::read(&now) != recorded::read(&then));
+        node.stop().unwrap();
+        assert_eq!(recorded::read(&now).lines().next(), recorded::read(&then).lines().next());
     }
 }
