@@ -2,7 +2,7 @@
 # The checks of releases that need git's history. Without an argument, both of these:
 #
 # ci/release/releases.sh examples: the examples and programs of every release compile in a package of their own, with and without default features.
-# So do the lists of the older releases' public items. The last release's list is part of `cargo test`.
+# So do the lists of every release's public items.
 #
 # ci/release/releases.sh upgrade: a loaded cluster of the last release is upgraded one server at a time, with one group and with three, and no
 # acknowledged write may be lost. The recorded Python examples run against the result. OLD=PROGRAM and NEW=PROGRAM name a `leasehold` to use.
@@ -40,7 +40,7 @@ take_examples() {
     done
 }
 
-# The same for the API lists that a release holds of the releases before it.
+# The same for the API lists that a commit holds.
 take_lists() {
     local release=$1 package=$2 file name
     git ls-tree -r --name-only "$release" | grep '/golden/.*_paths\.rs$' | while read -r file; do
@@ -51,16 +51,22 @@ take_lists() {
 }
 
 examples() {
-    local package=$directory/examples release features
+    local package=$directory/examples release added features
     rm -rf "$package" && mkdir "$package"
     cp Cargo.lock "$package"
     sed "s,CHECKOUT,$PWD," ci/release/releases/examples.toml >"$package/Cargo.toml"
     for release in "${RELEASES[@]}"; do
         take_examples "$release" "$package" >>"$package/Cargo.toml"
     done
-    # f578dc5 holds the lists of all earlier releases, and each later one those of its predecessor.
-    for release in "${RELEASES[@]:4}"; do
+    # f578dc5 holds the lists of all earlier releases, and the next two those of their predecessors.
+    for release in "${RELEASES[@]:4:3}"; do
         take_lists "$release" "$package" >>"$package/Cargo.toml"
+    done
+    # From 83fbb67 on, one commit adds a release's lists, and the next removes them.
+    for release in "${RELEASES[@]:6}"; do
+        added=$(git log -1 --format=%H --no-renames --diff-filter=A -- "impl/tests/golden/$release/programs")
+        [[ -n $added ]] || fail "no commit has the API lists of $release: git fetch --unshallow"
+        take_lists "$added" "$package" >>"$package/Cargo.toml"
     done
     for features in lists leasehold/default leasehold/cli,leasehold/sim,leasehold/testbed variants; do
         cargo check --quiet --keep-going --all-targets --features "$features" --manifest-path "$package/Cargo.toml" --target-dir "${CARGO_TARGET_DIR:-target}"
@@ -83,7 +89,7 @@ upgrade() {
     if [[ $EUID -eq 0 ]]; then LEASEHOLD=$new ci/cluster/wide.sh upgrade "$old"; else echo "not on a slow link: that needs root"; fi
 }
 
-# Uses of every public item, as modules of a test program. They replace those of the release before, which stay in git.
+# Uses of every public item. Commit them, and remove them in the next commit.
 record_programs() {
     local json=${CARGO_TARGET_DIR:-target}/doc of_impl=impl/tests/golden/$release/programs of_model=model/tests/golden/$release/programs
     local of_compat=impl/compat/tests/golden/$release/programs
@@ -98,9 +104,6 @@ record_programs() {
     record_paths "$json" "$of_model" model_checker model_distributed model
     record_paths "$json" "$of_compat" cluster
     rm -r "$json"
-    git rm --quiet -r {impl,impl/compat,model}"/tests/golden/$LAST_RELEASE/programs"
-    # The part `keys` compiles these tests, so they must name the new modules first.
-    sed -i "s/$LAST_RELEASE/$release/" impl/tests/releases/programs.rs impl/compat/tests/main.rs model/tests/releases.rs
 }
 
 # record_paths JSON_DIRECTORY TO CRATE...
@@ -108,10 +111,6 @@ record_paths() {
     local crate
     for crate in "${@:3}"; do
         ci/release/releases/paths.py "$1" "$crate" >"$2/${crate}_paths.rs"
-        # With that feature, which is for tests, `handlers::Rules` is another type.
-        [[ $crate != leasehold && $crate != leasehold_engine && $crate != leasehold_testkit ]] || echo '#[cfg(not(feature = "variants"))]' >>"$2/mod.rs"
-        [[ $crate != model_distributed ]] || echo '#[cfg(feature = "distributed")]' >>"$2/mod.rs"
-        echo "mod ${crate}_paths;" >>"$2/mod.rs"
     done
 }
 

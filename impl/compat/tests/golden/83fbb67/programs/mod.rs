@@ -1,1 +1,0 @@
-mod cluster_paths;
