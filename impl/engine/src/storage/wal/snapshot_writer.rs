@@ -2,6 +2,9 @@
 //! they make obsolete. Without the thread, the work is done synchronously.
 
 use std::collections::VecDeque;
+use std::io::Write;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Receiver, Sender, TryRecvError};
 use std::thread::{self, JoinHandle};
 use std::{fmt, io};
@@ -42,6 +45,24 @@ struct Files {
     has_failed: bool,
     /// Each group's latest snapshot that was read back and found intact.
     verified: LiteMap<u16, Slot>,
+    is_closed: Arc<AtomicBool>,
+}
+
+/// A state's writer, which fails once the log is closed. No start needs an unfinished snapshot.
+struct UntilClosed<'a>(&'a mut dyn Write, &'a AtomicBool);
+
+impl Write for UntilClosed<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.1.load(Ordering::Relaxed) {
+            Err(io::Error::other("the server stops"))
+        } else {
+            self.0.write(bytes)
+        }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
+    }
 }
 
 impl Files {
@@ -51,6 +72,8 @@ impl Files {
                 (snapshots::write(&self.directory, group, content.slot(), &content.encode()), group, content)
             }
             Job::WriteFrozen(group, head, state) => {
+                let is_closed = Arc::clone(&self.is_closed);
+                let state = Box::new(move |out: &mut dyn Write| state(&mut UntilClosed(out, &is_closed)));
                 (snapshots::write_frozen(&self.directory, group, &head, state), group, head)
             }
             // A record is logged when its write begins, so these marks may count a snapshot that is not there. Trimming by them
@@ -99,7 +122,13 @@ pub(super) struct SnapshotWriter {
 impl SnapshotWriter {
     /// Creates a synchronous writer.
     pub(super) fn new(directory: DataDir, spares: Spares) -> Self {
-        let files = Files { directory, spares, has_failed: false, verified: LiteMap::new() };
+        let files = Files {
+            directory,
+            spares,
+            has_failed: false,
+            verified: LiteMap::new(),
+            is_closed: Arc::default(),
+        };
         Self { files, written: VecDeque::new(), worker: None, trims: 0 }
     }
 
@@ -161,19 +190,21 @@ impl SnapshotWriter {
     }
 }
 
-/// The thread and its channels. Dropping this waits for the current job and discards the queued ones.
+/// The thread and its channels. Dropping this cuts the current job short, waits for it, and discards the queued ones.
 struct Worker {
     /// None only during drop: closing the channel ends the thread.
     jobs: Option<Sender<Job>>,
     /// None only during drop: closing this channel also ends the thread.
     done: Option<Receiver<Done>>,
     thread: Option<JoinHandle<()>>,
+    is_closed: Arc<AtomicBool>,
 }
 
 impl Worker {
     fn start(mut files: Files, wake: Wake) -> io::Result<Self> {
         let (jobs, to_do) = mpsc::channel();
         let (tell, done) = mpsc::channel();
+        let is_closed = Arc::clone(&files.is_closed);
         let run = move || {
             for job in to_do {
                 if tell.send(files.carry_out(job)).is_err() {
@@ -183,7 +214,7 @@ impl Worker {
             }
         };
         let thread = thread::Builder::new().name("snapshots".into()).spawn(run)?;
-        Ok(Self { jobs: Some(jobs), done: Some(done), thread: Some(thread) })
+        Ok(Self { jobs: Some(jobs), done: Some(done), thread: Some(thread), is_closed })
     }
 
     fn submit(&self, job: Job) {
@@ -209,6 +240,7 @@ impl Worker {
 impl Drop for Worker {
     fn drop(&mut self) {
         (self.jobs, self.done) = (None, None);
+        self.is_closed.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {
             // A panic in the thread no longer matters: an incomplete snapshot still has its temporary name.
             let _ = thread.join();

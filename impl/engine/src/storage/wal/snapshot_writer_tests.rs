@@ -86,6 +86,22 @@ fn records_are_synced_while_a_snapshot_is_being_written() {
     assert_eq!(log.read_snapshot(GROUP, Slot(2)).unwrap(), content(2, 100));
 }
 
+#[test]
+fn a_log_that_is_dropped_cuts_a_frozen_state_short_and_leaves_no_snapshot_of_it() {
+    let dir = tempfile::tempdir().unwrap();
+    let (mut log, _) = open(dir.path(), SMALL).unwrap();
+    let (_woken, (writes, is_writing)) = (overlapping(&mut log), mpsc::channel());
+    let endless = move |out: &mut dyn std::io::Write| loop {
+        out.write_all(&[0])?;
+        _ = writes.send(());
+        std::thread::sleep(Duration::from_millis(1));
+    };
+    log.snapshot_writer.write_frozen(GROUP, content(1, 0), Box::new(endless));
+    is_writing.recv_timeout(TIMEOUT).unwrap();
+    drop(log);
+    assert_eq!(open(dir.path(), SMALL).unwrap().0.snapshots(GROUP), []);
+}
+
 #[cfg(target_os = "linux")]
 #[test]
 fn a_log_that_is_dropped_waits_for_the_snapshot_that_is_being_written() {
