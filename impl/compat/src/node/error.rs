@@ -34,7 +34,7 @@ pub enum StartError {
     #[error(transparent)]
     Group(#[from] GroupError),
     /// The address cannot be had.
-    #[error("cannot bind {address}: {source}. Is this server running already?")]
+    #[error("cannot bind {address}: {source}{}", bind_hint(source))]
     Bind {
         /// The address.
         address: SocketAddr,
@@ -51,6 +51,14 @@ pub enum StartError {
     /// Also any cause that the first release did not have: then the [`io::Error`] holds today's error.
     #[error("cannot start: {0}")]
     Thread(io::Error),
+}
+
+fn bind_hint(error: &io::Error) -> &'static str {
+    match error.kind() {
+        io::ErrorKind::AddrInUse => ". Is this server running already?",
+        io::ErrorKind::AddrNotAvailable => ". This computer does not have that address, or not yet",
+        _ => "",
+    }
 }
 
 impl StartError {

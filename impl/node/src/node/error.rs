@@ -35,7 +35,7 @@ pub enum StartError {
     #[error(transparent)]
     Group(#[from] GroupError),
     /// The address cannot be bound.
-    #[error("cannot bind {address}: {source}. Is this server running already?")]
+    #[error("cannot bind {address}: {source}{}", bind_hint(source))]
     Bind {
         /// The address.
         address: SocketAddr,
@@ -65,6 +65,14 @@ pub enum StartError {
 impl From<Reason> for StartError {
     fn from(reason: Reason) -> Self {
         Self::Thread(io::Error::other(reason))
+    }
+}
+
+fn bind_hint(error: &io::Error) -> &'static str {
+    match error.kind() {
+        io::ErrorKind::AddrInUse => ". Is this server running already?",
+        io::ErrorKind::AddrNotAvailable => ". This computer does not have that address, or not yet",
+        _ => "",
     }
 }
 
@@ -108,5 +116,21 @@ impl StartError {
                 Exit::Runtime
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_address_in_use_hints_at_a_running_server() {
+        use io::ErrorKind::{AddrInUse, AddrNotAvailable, PermissionDenied};
+        let said = |kind: io::ErrorKind| {
+            StartError::Bind { address: ([127, 0, 0, 1], 1).into(), source: kind.into() }.to_string()
+        };
+        let hints = [AddrInUse, AddrNotAvailable, PermissionDenied]
+            .map(|kind| said(kind).contains("running already"));
+        assert_eq!(hints, [true, false, false]);
     }
 }
