@@ -97,8 +97,8 @@ fn meet_every_quorum<V>(disks: &[Disk<V>], epoch: &Epoch, certain: Slot, foundin
 
 /// The deliveries that the handlers emit when they start from `durable`, and the epoch that they reach.
 fn replay<V: Value>(durable: Durable<V>, founding: Founding) -> (Vec<Delivery<V>>, Epoch) {
-    // A non-member with no duties: it only applies the history.
-    let mut config = Config::new(ServerId(founding.servers), founding.servers, Span::ZERO);
+    // Any server applies the history alike. Its other effects are dropped.
+    let mut config = Config::new(ServerId(0), founding.servers, Span::ZERO);
     (config.joins, config.sessions_max) = (true, founding.sessions_max);
     let mut effects = Effects::new();
     let replica =

@@ -197,7 +197,11 @@ impl Site {
         let (directory, turn) = (self.data.clone(), Arc::clone(&self.disk));
         let measured = async {
             let turn = turn.acquire_owned().await.ok()?;
-            tokio::task::spawn_blocking(move || (bytes_on_disk(&directory), turn).0).await.ok()
+            let (done, bytes) = tokio::sync::oneshot::channel();
+            // Not `spawn_blocking`, which panics if the system refuses a thread.
+            let measure = move || _ = done.send((bytes_on_disk(&directory), turn).0);
+            std::thread::Builder::new().name("disk usage".into()).spawn(measure).ok()?;
+            bytes.await.ok()
         };
         tokio::time::timeout(DISK_TIMEOUT, measured).await.ok()?
     }
