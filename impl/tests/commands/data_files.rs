@@ -6,7 +6,7 @@ use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::Command;
 
-use crate::support::{Cluster, PROGRAM, Run, leasehold, put, wait_until};
+use crate::support::{Cluster, PROGRAM, Run, edit_config, leasehold, put, wait_until};
 
 /// A stopped cluster, and the files of server 0.
 fn used() -> (Cluster, Vec<PathBuf>) {
@@ -78,5 +78,21 @@ fn a_missing_permission_for_any_file_is_neither_damage_nor_loss() {
                 .assert_says(code, &["Permission denied", "chown"]);
         }
         fs::set_permissions(path, Permissions::from_mode(0o700)).unwrap();
+    }
+}
+
+#[test]
+fn init_warns_of_the_default_cluster_id_beyond_loopback() {
+    for (id, address, is_warned) in
+        [(1, "192.0.2.1:1", true), (7, "192.0.2.1:1", false), (1, "127.0.0.1:1", false)]
+    {
+        let cluster = Cluster::of(1).keys().configure();
+        edit_config(&cluster.config_path(0), |file| {
+            file.insert("cluster".into(), id.into());
+            file.insert("servers".into(), vec![address].into());
+        });
+        let said =
+            leasehold(["init", "--config"]).arg(cluster.config_path(0)).run().assert_says(0, &[]).stderr;
+        assert_eq!(said.contains("`cluster` has its default"), is_warned, "{said}");
     }
 }

@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use leasehold_node::config::Configuration;
+use leasehold_engine::names::Address;
+use leasehold_node::config::{Configuration, DEFAULT_CLUSTER};
 use leasehold_node::data;
 use leasehold_node::exit::{Exit, Failure, print};
 use serde_json::json;
@@ -33,6 +34,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let config = Configuration::load(path).map_err(Failure::usage)?.base;
     data::init(&config)
         .map_err(|error| Failure::new(error.exit(), format!("server {}: {error}", config.server)))?;
+    if config.cluster == DEFAULT_CLUSTER && !config.servers.iter().all(Address::is_loopback) {
+        eprintln!(
+            "warning: `cluster` has its default, {DEFAULT_CLUSTER}. Only that id keeps a new cluster from taking the data of an earlier \
+             one at these addresses: give each cluster an id of its own before you initialise its servers"
+        );
+    }
     if arguments.json {
         let (server, data) = (config.server, config.data.display().to_string());
         let object = json!({"schema": JSON_SCHEMA, "command": "init", "server": server, "directory": data, "incarnation": 0});
