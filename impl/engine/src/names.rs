@@ -244,7 +244,12 @@ impl Names {
     #[doc(hidden)]
     pub fn of_server(me: ServerId, servers: &[Address], resolver: &Resolver, bound: SocketAddr) -> Self {
         let is_wildcard = bound.ip().is_unspecified();
-        let needed = (0..=u8::MAX).map(ServerId).zip(servers).filter(|(id, _)| *id != me || is_wildcard);
+        // A server that had this one's name before is not called.
+        let own = servers.get(usize::from(me.0));
+        let is_needed = |&(id, address): &(ServerId, &Address)| {
+            if id == me { is_wildcard } else { id > me || Some(address) != own }
+        };
+        let needed = (0..=u8::MAX).map(ServerId).zip(servers).filter(is_needed);
         let mut names = Self::of(needed, resolver, Some(bound.is_ipv6()));
         names.is_dual_stack = is_wildcard && bound.is_ipv6();
         names.named.iter_mut().for_each(|named| named.failed = named.server == me);

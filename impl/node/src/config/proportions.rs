@@ -33,7 +33,9 @@ impl NodeConfig {
             }
         };
         let servers = &self.servers;
-        let twin = (1..servers.len()).find(|&at| servers[..at].contains(&servers[at]));
+        // A server that joins may have the address of the one that it replaces.
+        let twin =
+            (1..servers.len().min(self.founders().into())).find(|&at| servers[..at].contains(&servers[at]));
         let address = twin.map_or(String::new(), |at| servers[at].to_string());
         warn(
             twin.is_none(),
@@ -147,10 +149,11 @@ mod tests {
     #[test]
     fn each_unwise_setting_is_named_and_the_defaults_are_not() {
         type Change = fn(&mut NodeConfig);
-        let table: [(Change, &[&str]); 19] = [
+        let table: [(Change, &[&str]); 20] = [
             (|_| {}, &[]),
             (|it| it.lease_ms = 0, &[]),
             (|it| it.servers[2] = it.servers[0].clone(), &["servers"]),
+            (|it| (it.founders, it.servers) = (Some(3), [&it.servers[..], &it.servers[2..]].concat()), &[]),
             (|it| it.servers.truncate(2), &["servers"]),
             (|it| it.servers.truncate(1), &["servers"]),
             (|it| it.servers[1] = "127.0.0.1:1".parse().unwrap(), &["servers"]),

@@ -163,12 +163,12 @@ impl Route {
 }
 
 /// Every pair of server and key that may be at an address. There are several servers if one has taken over the address of another
-/// whose new address is not yet known.
+/// that was removed, or whose new address is not yet known. The latest server comes first, because ids only rise.
 pub(super) fn keys_at(
     servers: &[(Option<SocketAddr>, Vec<PublicKey>)],
     at: SocketAddr,
 ) -> impl Iterator<Item = (u8, PublicKey)> {
-    let there = (0..=u8::MAX).zip(servers).filter(move |(_, (address, _))| *address == Some(at));
+    let there = (0..=u8::MAX).zip(servers).rev().filter(move |(_, (address, _))| *address == Some(at));
     there.flat_map(|(server, (_, keys))| keys.iter().map(move |key| (server, *key)))
 }
 
