@@ -12,6 +12,7 @@ mod load;
 mod names;
 #[cfg(target_os = "linux")]
 mod networks;
+mod new_disks;
 mod offers;
 mod outsiders;
 mod processes;

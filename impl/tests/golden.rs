@@ -715,9 +715,12 @@ fn the_report_of_a_slow_sync_keeps_its_bytes() {
 fn a_doubt_and_the_notice_of_a_slow_read_keep_their_bytes() {
     let doubt =
         spec::internal::handover::Doubt { disputers: [ServerId(1)].into_iter().collect(), slot: Slot(64) };
-    for (message, bytes) in
-        [(AddedMessage::Doubt(doubt), &[125, 3, 2, 64][..]), (AddedMessage::SlowRead(9), &[125, 4, 9])]
-    {
+    for (message, bytes) in [
+        (AddedMessage::Doubt(doubt), &[125, 3, 2, 64][..]),
+        (AddedMessage::SlowRead(9), &[125, 4, 9]),
+        (AddedMessage::CatchUpAdvances, &[125, 5]),
+        (AddedMessage::WritesWait, &[125, 6]),
+    ] {
         assert_eq!(postcard::to_allocvec(&message.body()).unwrap(), bytes);
         assert_eq!(AddedMessage::decode(bytes), Some(message));
     }

@@ -13,13 +13,13 @@ use model::system::properties::{PROPERTIES, can_fail};
 use model::tell::{report, tour, trials};
 use model::variants::{self, Description, rules};
 
-/// The functions of `trait Rules`, read from its text.
+/// The functions of `trait Rules`, read from its text. `lacks` is no rule: it only names fixes.
 fn rules() -> BTreeSet<&'static str> {
     let page = include_str!("../../spec/src/rules.rs");
     let start = page.find("pub trait Rules").expect("the page has its trait");
     let end = start + page[start..].find("\n}\n").expect("the trait has an end");
     let name = |line: &'static str| line.strip_prefix("    fn ")?.split(['(', '<']).next();
-    page[start..end].lines().filter_map(name).collect()
+    page[start..end].lines().filter_map(name).filter(|&name| name != "lacks").collect()
 }
 
 fn properties() -> BTreeSet<&'static str> {
@@ -153,9 +153,7 @@ fn every_branch_is_listed_once() {
 
 #[test]
 fn every_rule_is_watched() {
-    let rules = include_str!("../../spec/src/rules.rs");
-    let names = rules.lines().filter_map(|line| line.strip_prefix("    fn ")?.split(['(', '<']).next());
-    for name in names {
+    for name in rules() {
         assert!(rules::OUTCOMES.iter().any(|(rule, _)| *rule == name), "{name} is not watched");
     }
 }

@@ -64,7 +64,7 @@ impl Net {
             let lineage = &mut self.servers[usize::from(to)].1;
             if from != to {
                 lineage.on_claim(ServerId(from), claim);
-                if lineage.is_foreign(ServerId(from)) {
+                if lineage.is_apart(ServerId(from)) {
                     continue;
                 }
                 if brings_history(&message) {
@@ -85,24 +85,33 @@ impl Net {
     }
 }
 
-/// Two clients connect to the new cluster. The leftover server comes up between their proposals, and answers the second one.
 #[test]
-fn a_leader_without_a_lineage_takes_no_value_of_a_leftover_server() {
+fn a_leader_with_a_lineage_takes_no_value_of_a_leftover_server() {
     let mut net = Net::with_leftover();
     net.give(0, Input::Campaign);
-    net.among_the_new();
     net.give(0, Input::Submit(Command::Open { nonce: NEW }));
-    net.give(0, Input::Submit(Command::Open { nonce: NEW + 1 }));
-    // The votes are still on their way to the disks.
-    net.deliver(|_, to, it| match it {
-        Message::Propose { slot, .. } => to != 2 || *slot == Slot(2),
-        _ => matches!(it, Message::Commit { .. }),
-    });
-    net.give(0, Input::Timeout(Timer::Retry));
     net.among_the_new();
     net.give(0, Input::Submit(update(1, 7)));
-    net.among_the_new();
+    net.deliver(|_, _, _| true);
     assert!(net.has_applied(0, 7) && !net.has_applied(0, 99), "{:?}", net.delivered);
+}
+
+/// A server cannot tell this peer from a leftover server. If it ignored the peer, the majority would stand still.
+#[test]
+fn a_server_that_voted_before_the_first_session_takes_the_lineage_of_its_only_peer() {
+    let mut net = Net::new();
+    let without = |absent| move |from, to, _: &Message<u8>| from != absent && to != absent;
+    net.give(0, Input::Campaign);
+    net.deliver(without(2));
+    net.give(0, Input::Submit(Command::Open { nonce: EARLIER }));
+    net.deliver(|from, to, _| from == to);
+    net.give(1, Input::Campaign);
+    net.give(1, Input::Submit(Command::Open { nonce: NEW }));
+    net.deliver(without(0));
+    net.give(1, Input::Submit(update(1, 7)));
+    net.deliver(without(2));
+    assert!(net.has_applied(1, 7));
+    assert_eq!(net.servers[0].1.own(), Some(NEW));
 }
 
 /// The clients of the earlier cluster go on repeating their updates. Each takes a slot before it is refused.
@@ -138,80 +147,4 @@ fn a_cluster_gets_a_lineage_although_a_snapshot_precedes_its_first_session() {
         Some(EARLIER),
         "a leftover server that has fetched the snapshot must not pass for new"
     );
-}
-
-#[test]
-fn an_empty_server_ignores_a_lineage_while_it_hears_that_a_majority_lacks_it() {
-    let mut lineage = Lineage::default();
-    lineage.set_members(ServerId(0), &Membership::of((0..3).map(ServerId).collect()));
-    lineage.on_claim(ServerId(1), None);
-    lineage.on_claim(ServerId(2), Some(EARLIER));
-    assert!(lineage.is_foreign(ServerId(2)));
-    (0..3).for_each(|_| lineage.tick());
-    assert!(!lineage.is_foreign(ServerId(2)), "server 1 may have chosen it, and died");
-}
-
-#[test]
-fn a_server_that_has_voted_takes_only_the_lineage_of_its_vote_or_of_a_quorum() {
-    let taken = |claims: &[u64]| {
-        let (mut lineage, view) = (Lineage::default(), View::new(1, ServerId(0)));
-        let vote = Record::<u8>::Vote { view, slot: Slot(1), command: Command::Open { nonce: NEW } };
-        lineage.on_log(&Durable::from_iter([vote]));
-        for (peer, &claim) in (1..).map(ServerId).zip(claims) {
-            lineage.on_claim(peer, Some(claim));
-            lineage.on_history_from(peer);
-        }
-        lineage.own()
-    };
-    assert_eq!(
-        [&[][..], &[EARLIER], &[NEW], &[EARLIER; 2]].map(taken),
-        [None, None, Some(NEW), Some(EARLIER)]
-    );
-}
-
-/// Server 0 of so many, which has voted for a value of its partner, server 1. Then server 1 has gained a lineage.
-fn with_partner(servers: u8) -> Lineage {
-    let (mut lineage, view) = (Lineage::default(), View::new(1, ServerId(1)));
-    lineage.set_members(ServerId(0), &Membership::of((0..servers).map(ServerId).collect()));
-    lineage.on_claim(ServerId(1), None);
-    lineage.on_history_from(ServerId(1));
-    lineage.on_log(&Durable::from_iter([Record::Vote { view, slot: Slot(1), command: update(9, 1) }]));
-    lineage.on_claim(ServerId(1), Some(NEW));
-    lineage
-}
-
-#[test]
-fn a_server_that_has_voted_takes_the_lineage_of_its_partner_among_three_servers() {
-    let mut lineage = with_partner(3);
-    lineage.on_history_from(ServerId(1));
-    assert_eq!(lineage.own(), Some(NEW));
-}
-
-#[test]
-fn a_partner_is_doubted_among_five_servers_after_its_restart_and_while_the_third_lacks_its_lineage() {
-    let (mut restarted, mut contradicted) = (with_partner(3), with_partner(3));
-    restarted.on_restart_of(ServerId(1));
-    contradicted.on_claim(ServerId(2), None);
-    assert_eq!([with_partner(5), restarted, contradicted].map(|it| it.is_foreign(ServerId(1))), [true; 3]);
-}
-
-#[test]
-fn a_leftover_server_that_finds_its_lineage_after_its_first_claim_is_no_partner() {
-    let mut lineage = with_partner(3);
-    lineage.on_claim(ServerId(2), None);
-    lineage.on_claim(ServerId(2), Some(EARLIER));
-    (0..3).for_each(|_| lineage.tick());
-    assert!(lineage.is_foreign(ServerId(2)));
-}
-
-#[test]
-fn only_an_upgraded_server_takes_one_peers_lineage_after_its_first_session_is_trimmed() {
-    let snapshot = Net::with_leftover().servers[2].0.snapshot();
-    let mut lineage = Lineage::default();
-    lineage.on_log::<u8>(&Durable::from_iter([Record::Snapshot(snapshot)]));
-    lineage.on_claim(ServerId(1), Some(NEW));
-    assert!(lineage.is_foreign(ServerId(1)));
-    lineage.set_upgraded();
-    lineage.on_history_from(ServerId(1));
-    assert_eq!(lineage.own(), Some(NEW));
 }

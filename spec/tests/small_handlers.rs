@@ -61,6 +61,14 @@ fn an_outvoted_copy_halts_only_once_a_majority_of_the_voters_runs_without_it() {
 }
 
 #[test]
+fn a_salvage_takes_the_most_founders_that_there_can_be() {
+    let durable = Durable::from_iter([vote(1, Command::Open { nonce: 1 })]);
+    let disks = [Disk { server: ServerId(63), incarnation: 0, is_whole: true, durable }];
+    let founding = Founding { servers: spec::SERVERS_MAX, phase2_quorum: 33, sessions_max: 9 };
+    assert_eq!(salvage(&disks, founding).map(|it| (it.last, it.is_complete)), Some((Slot(1), false)));
+}
+
+#[test]
 fn a_lineage_without_an_upper_half_is_compared_whole() {
     assert_eq!([7, 8].map(|other| are_apart(Some(7), Some(other))), [false, true]);
 }
@@ -102,9 +110,26 @@ fn a_salvage_across_an_open_change_is_complete_only_if_it_meets_the_old_quorums_
 #[test]
 fn a_flood_of_slow_reads_is_bounded_and_expires() {
     let mut reads = SlowReads::default();
-    (0..5_000).for_each(|number| reads.on_notice(number, LocalTime(10)));
+    (0..5_000).for_each(|number| reads.on_notice(number, ServerId(1), LocalTime(0), LocalTime(10)));
     assert_eq!((0..5_000).filter(|&number| reads.is_elsewhere(number)).count(), 1_024);
     assert!(reads.is_elsewhere(4_999) && !reads.is_empty());
     reads.expire(LocalTime(10));
     assert!(reads.is_empty());
+}
+
+#[test]
+fn an_overdue_read_is_repeated_by_one_executor_and_never_by_the_last() {
+    let repeated_by = |busy: &[u8], executors: &[u8], now| {
+        let repeats = |&me: &u8| {
+            let mut reads = SlowReads::default();
+            busy.iter().for_each(|&peer| reads.on_notice(7, ServerId(peer), LocalTime(0), LocalTime(99)));
+            reads.admit_overdue(ServerId(me), servers(executors), spec::Span(10), LocalTime(now));
+            !reads.is_elsewhere(7)
+        };
+        executors.iter().copied().filter(repeats).collect::<Vec<_>>()
+    };
+    assert_eq!(repeated_by(&[0], &[0, 1, 2], 10), [1]);
+    assert_eq!(repeated_by(&[0], &[0, 1, 2], 9), []);
+    assert_eq!(repeated_by(&[0], &[0, 2], 10), []);
+    assert_eq!(repeated_by(&[0, 1], &[0, 1, 2, 3, 4], 10), []);
 }

@@ -6,6 +6,7 @@
 
 use std::ops::Range;
 
+use spec::internal::assertions::{Allowed, Violation};
 use spec::internal::{Batch, SendBatch, step_batch_with_votes, step_reads, timeouts};
 use spec::{Command, Config, ConfigError, Durable, Effect, Effects, Input, LocalTime, ReadId, Slot, Span};
 
@@ -67,6 +68,9 @@ pub(crate) enum Call {
 }
 
 /// Calls the handlers, and returns their effects. A batch may also return messages, whose votes it adds to `voted`.
+///
+/// # Errors
+/// If an assertion fails. The replica must not be used again.
 pub(crate) fn call<'a>(
     rules: RuleSet,
     replica: &mut Replica,
@@ -74,7 +78,12 @@ pub(crate) fn call<'a>(
     now: LocalTime,
     effects: &'a mut Effects<Payload>,
     voted: &mut Vec<(Slot, Command<Payload>)>,
-) -> (impl Iterator<Item = Effect<Payload>> + use<'a>, Option<SendBatch<Payload>>) {
+) -> Result<(impl Iterator<Item = Effect<Payload>> + use<'a>, Option<SendBatch<Payload>>), Violation> {
+    let allowed = match &call {
+        Call::Input(input) => Allowed::of_input(replica, input)?,
+        Call::Batch(batch) => Allowed::of_batch(replica, batch)?,
+        Call::Reads(_) | Call::Renew(_) => Allowed::of(replica),
+    };
     #[cfg(feature = "variants")]
     let cause = if let Call::Input(input) = &call { Cause::of(input) } else { Cause::Other };
     let step = |replica: &mut spec::Replica<Payload, RuleSet>| {
@@ -90,13 +99,14 @@ pub(crate) fn call<'a>(
         None
     };
     #[cfg(not(feature = "variants"))]
-    let (spec::Paxos, send, listed) = (rules, step(replica), effects.drain());
+    let (spec::Paxos, send) = (rules, step(replica));
     #[cfg(feature = "variants")]
-    let (send, listed) = (
-        spec::internal::under(rules, replica, step),
-        rules.effects(replica, cause, effects.drain()).into_iter(),
-    );
-    (listed, send)
+    let send = spec::internal::under(rules, replica, step);
+    allowed.check(replica, now, effects.as_slice()).map_or(Ok(()), Err)?;
+    let listed = effects.drain();
+    #[cfg(feature = "variants")]
+    let listed = rules.effects(replica, cause, listed).into_iter();
+    Ok((listed, send))
 }
 
 /// Whether the handlers may be given batches. Some variants put their faults into single inputs and effects.

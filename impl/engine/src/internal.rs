@@ -26,6 +26,7 @@ pub use crate::rule_set::{RuleSet, rule_set, rules_of_process};
 pub use crate::server::clients::admission::{Admission, Asker};
 pub use crate::server::clients::member_news::{MEMBERS_POLL_EVERY, MEMBERS_REQUEST};
 pub use crate::server::groups::machines::{Loan, Work};
+pub use crate::server::protocol::leadership::HUNG_AFTER;
 use crate::server::{Server, Stopped};
 use crate::session::Session;
 use crate::state_machine::StateMachine;
@@ -96,6 +97,12 @@ pub fn with_broken(
 #[must_use]
 pub fn with_doubted(verdict: status::Verdict, doubted: spec::ServerSet) -> status::Verdict {
     verdict.with_doubted(doubted)
+}
+
+/// Adds to the verdict on a group its leader's word that writes wait for a catch-up.
+#[must_use]
+pub fn with_writes_waiting(verdict: status::Verdict) -> status::Verdict {
+    verdict.with_writes_waiting()
 }
 
 /// Publishes a server's paths, for [`paths`] and [`extra_wait`].

@@ -90,6 +90,12 @@ impl Foundation {
         Snapshot { slot: Slot(1), epoch: Some(Box::new(self.0.clone())), ..Snapshot::default() }
     }
 
+    /// The record of a member that has nothing to recover in the first epoch.
+    pub(crate) fn recovered(&self, me: ServerId) -> Record<Payload> {
+        let attempted = View { epoch: self.0.name, number: 0, leader: me };
+        Record::Recovered { promised: View::NONE, attempted, grant_term: Span::ZERO }
+    }
+
     /// The initial records of a founding member: the members' incarnations. A later incarnation has to recover.
     #[doc(hidden)]
     #[must_use]

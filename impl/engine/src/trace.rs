@@ -78,8 +78,8 @@ pub enum Entry<'a> {
     Input { group: u16, time: Time, input: Cow<'a, Input<Payload>> },
     /// Deliveries to a group's state machine and clients.
     Delivered { group: u16, deeds: Deeds },
-    /// An appended record of a kind that the server may also write on its own: its disk's incarnation, or a snapshot. The earlier
-    /// records that must be kept then follow the snapshot.
+    /// An appended record of a kind that the server may also write on its own: its disk's incarnation, that it has nothing to recover,
+    /// or a snapshot. The earlier records that must be kept then follow the snapshot.
     Appended { group: u16, record: Cow<'a, Record<Payload>> },
     /// The number of durable records.
     Synced { records: u64 },

@@ -92,8 +92,8 @@ pub struct Recovered {
     pub set_aside: Option<PathBuf>,
 }
 
-/// Initialises a replacement for a lost disk. Once started, the server recovers the lost promises and votes from every other
-/// server, and does not participate until all have responded. The remains of the old directory are kept, and its doubts about
+/// Initialises a replacement for a lost disk. Once started, the server does not participate until a working majority has
+/// accepted the new disk, or all other voters have told it the lost promises and votes. The remains of the old directory are kept, and its doubts about
 /// the state machine still hold.
 ///
 /// # Errors

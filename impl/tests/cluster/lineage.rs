@@ -1,4 +1,4 @@
-//! Two clusters with the same id and addresses do not mix.
+//! Two clusters with the same id and addresses do not mix, once each has its lineage.
 
 use std::fs;
 

@@ -156,13 +156,19 @@ fn a_deaf_server_that_repeats_its_requests_does_not_grow_the_log_of_the_others()
 
 #[needs::long]
 #[test]
-fn a_leftover_server_gives_no_values_to_a_new_cluster_whenever_it_starts() {
-    for starts_at in (50..1_500).step_by(97) {
+fn a_leftover_server_gives_no_values_to_a_new_cluster_that_has_its_lineage() {
+    for delay in (0..1_000).step_by(97) {
         let mut world = calm(5_000);
         world.leave_over(2);
-        world.servers[2].starts_at = millis(starts_at).0;
+        world.servers[2].starts_at = i64::MAX;
         world.servers[..2].iter_mut().for_each(|server| server.starts_at = 0);
-        run_until(&mut world, 4_000);
+        let has_lineage = |&ms: &i64| {
+            run_until(&mut world, ms);
+            world.servers[..2].iter().all(|it| it.hardware.borrow().lineage.is_some())
+        };
+        let starts_at = (0..2_000).find(has_lineage).expect("a session is chosen") + 1 + delay;
+        world.servers[2].starts_at = millis(starts_at).0;
+        run_until(&mut world, 4_500);
         assert!(world.findings.acknowledged > 0 && world.servers[2].process.is_none(), "at {starts_at} ms");
     }
 }

@@ -130,8 +130,15 @@ fn an_executor_that_waits_for_a_checkpoint_does_not_count_as_a_copy() {
 /// With this seed, a server votes in the second group, and a cut link keeps the first session from it. Then the third server's disk fills.
 #[needs::long]
 #[test]
-fn a_server_that_has_voted_in_another_group_takes_the_lineage_of_its_partner() {
+fn a_server_that_has_voted_in_another_group_takes_the_lineage_of_a_peer() {
     pass(3, 159..160);
+}
+
+/// With this seed, a server votes before the first session, and its only peer then has a lineage.
+#[needs::long]
+#[test]
+fn a_server_takes_the_lineage_of_its_only_peer() {
+    pass(1, 8_810_184..8_810_185);
 }
 
 /// In memory, or on a disk that keeps all or falls back.

@@ -77,7 +77,7 @@ fn run_with_changes_of_members(seed: u64) -> Result<Findings, String> {
 /// With this seed, a spare gets its values by a snapshot, and the first group's leader restarts. The spare must go on hearing that leader.
 #[needs::long]
 #[test]
-fn a_server_that_is_no_member_does_not_doubt_the_lineage_of_a_restarted_leader() {
+fn a_server_that_is_no_member_goes_on_hearing_a_restarted_leader() {
     run_with_changes_of_members(710_445_412).unwrap_or_else(|failure| panic!("{failure}"));
 }
 

@@ -4,7 +4,7 @@ use std::fmt::Write;
 use std::sync::atomic::AtomicBool;
 
 use clap::Args;
-use clap::builder::PossibleValuesParser;
+use clap::builder::{PossibleValue, PossibleValuesParser};
 use model::exit::{Exit, Failure};
 use model::proof::prove::parallel;
 use model::search::Request;
@@ -20,7 +20,7 @@ use super::print;
 #[derive(Args)]
 pub(crate) struct Arguments {
     /// Show this variant's counterexample
-    #[arg(long, value_name = "NAME", value_parser = PossibleValuesParser::new(variants().map(|(_, it)| it.name)))]
+    #[arg(long, value_name = "NAME", value_parser = PossibleValuesParser::new(names()))]
     variant: Option<String>,
     /// Print one JSON object
     #[arg(long)]
@@ -29,6 +29,13 @@ pub(crate) struct Arguments {
 
 fn variants() -> impl Iterator<Item = (Decision, Mistake)> {
     DECISIONS.into_iter().flat_map(|decision| decision.mistakes.iter().map(move |&it| (decision, it)))
+}
+
+/// A released variant that is no mistake any more.
+const WITHDRAWN: &str = "doubted-peer-heard";
+
+fn names() -> impl Iterator<Item = PossibleValue> {
+    variants().map(|(_, it)| PossibleValue::new(it.name)).chain([PossibleValue::new(WITHDRAWN).hide(true)])
 }
 
 fn explore_with(decision: Decision, mistake: Mistake) -> SearchResult {
@@ -118,6 +125,16 @@ impl Verdicts {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
+    if arguments.variant.as_deref() == Some(WITHDRAWN) {
+        let instead = "a server without a lineage takes any peer's values";
+        print(&match arguments.json {
+            true => format!("{}\n", json!({"variant": WITHDRAWN, "decisions": []})),
+            false => {
+                format!("Here {instead}. That is what the handlers do now, so there is no counterexample.\n")
+            }
+        })?;
+        return Ok(Exit::Survived);
+    }
     if let Some((decision, mistake)) =
         variants().find(|(_, it)| Some(it.name) == arguments.variant.as_deref())
     {

@@ -10,21 +10,45 @@
 //!
 //! A voter is a server and one of its disks. A server that lost that disk recovers within an epoch, by asking every other voter of
 //! it (`disk_loss.rs`), and in the next epoch once more, for the lost disk may have voted there as well; unless the change names its
-//! new disk, of which there is no vote there yet.
+//! new disk, of which there is no vote there yet. Two voters whose disks an epoch does not name would wait for each other, so a leader
+//! has each new disk named as soon as it hears of it ([`change_of_disks`]).
 
 use crate::paxos::election::Preparing;
 use crate::paxos::participation::Cause;
 use crate::replica::{Replica, Role};
 use crate::rules::Rules;
-use crate::types::command::{Change, Outcome, Value};
+use crate::types::command::{Change, Outcome, RequestId, Value};
 use crate::types::effect::Effects;
 use crate::types::history::Slot;
 use crate::types::membership::{Epoch, Membership};
 use crate::types::message::Message;
 use crate::types::view::{ServerId, ServerSet, View};
 
+/// The change that a leader is to submit of its own accord: the same members, with the disks that they have now. None if its epoch
+/// names those, or another change is under way. Like an operator's change, it needs a nonce, and must wait for [`Epoch::refuses`].
+///
+/// It ends the recoveries of those disks. It also makes every change void that was written before them, and that some server may
+/// still hold a vote for. So no later epoch names an older disk.
+pub fn change_of_disks(rules: &impl Rules, replica: &Replica<impl Value, impl Rules>) -> Option<Change> {
+    let (Epoch { name, membership, contacts, .. }, me) = (&replica.epoch, replica.config.me);
+    let is_outdated = |member| replica.durable.incarnation_of(me, member) > membership.disk_of(member);
+    let is_due = matches!(replica.role, Role::Leading(_))
+        && membership.members().any(is_outdated)
+        && !replica.waiting().any(|request| matches!(request, RequestId::Change { .. }));
+    is_due.then(|| {
+        let membership = replica.with_disks_by(rules, membership.clone());
+        Change { nonce: 0, replaces: *name, membership, contacts: contacts.clone() }
+    })
+}
+
+/// Whether a server's epoch names the disk that the server runs on. Its earlier disks were then lost before that change was written,
+/// and know no slot after it. So they took no part in a group that such a slot founds, whichever disk the foundation names.
+pub fn names_own_disk<V, R>(replica: &Replica<V, R>) -> bool {
+    replica.epoch.membership.disk_of(replica.config.me) == replica.durable.incarnation
+}
+
 impl<V: Value, R: Rules> Replica<V, R> {
-    /// The same membership, where each voter speaks by the disk that this server has heard of last. So a change ends the
+    /// The same membership, where each member speaks by the disk that this server has heard of last. So a change ends the
     /// recoveries of those whom it names.
     #[must_use]
     pub fn with_disks(&self, membership: Membership) -> Membership {
@@ -32,10 +56,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     pub(crate) fn with_disks_by(&self, rules: &impl Rules, mut membership: Membership) -> Membership {
-        let voters = membership.voters.iter();
-        let latest = voters.map(|voter| {
-            let named = self.epoch.membership.incarnation(voter).unwrap_or(0);
-            (voter, rules.incarnation_to_name(named, self.durable.incarnation_of(self.config.me, voter)))
+        let latest = membership.members().map(|member| {
+            let noted = self.durable.incarnation_of(self.config.me, member);
+            (member, rules.incarnation_to_name(self.epoch.membership.disk_of(member), noted))
         });
         membership.incarnations = latest.filter(|&(_, incarnation)| incarnation > 0).collect();
         membership
@@ -153,12 +176,10 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// The leader of `view` has committed a change of the membership. Those whom it ends are told as well as those whom it
-    /// brings: nobody leads them in that view any more.
-    pub(crate) fn commit_change(&mut self, view: View, effects: &mut Effects<V>) {
-        let mut told: ServerSet = self.others().collect();
-        self.apply_committed(effects);
-        self.others().for_each(|to| told.insert(to));
+    /// The leader of `view` has committed and applied a change of the membership. The `former` members are told as well as the new
+    /// ones: nobody leads them in that view any more.
+    pub(crate) fn announce_change(&self, view: View, former: ServerSet, effects: &mut Effects<V>) {
+        let told = former.union(self.others().collect());
         let committed = Message::Committed { view, up_to: self.durable.history.committed() };
         // At once: a durable quorum voted; this server's own records do not matter.
         told.iter().for_each(|to| effects.send_at_once(to, committed.clone()));
@@ -189,11 +210,12 @@ mod tests {
     use alloc::vec::Vec;
 
     use super::*;
+    use crate::rules::Paxos;
     use crate::testing::{
         ME, MINE, NOW, OTHER, THIRD, armed, at_once, commit, fire, give, leader, open, prepare, promise,
         propose, sent, start, start_from, three, told,
     };
-    use crate::types::command::{Command, RequestId};
+    use crate::types::command::Command;
     use crate::types::effect::{Delivery, Effect, Timer};
     use crate::types::membership::Refusal;
     use crate::types::message::DiskLoss;
@@ -550,5 +572,48 @@ mod tests {
         };
         assert_eq!(after_each_slot(&[OTHER, THIRD]), [false, true]);
         assert_eq!(after_each_slot(&[ME, OTHER]), [false, false]);
+    }
+
+    /// Has a leader choose and apply the change of disks that is due. Returns the disks that it names.
+    fn name_disks(replica: &mut Replica<u8>) -> Vec<(ServerId, u64)> {
+        let due = change_of_disks(&Paxos, replica).expect("a change is due");
+        replica.submit(Command::Change(Box::new(due)), &mut Effects::new());
+        assert_eq!(change_of_disks(&Paxos, replica), None, "one change is under way");
+        let (view, slot) = (replica.durable().attempted, replica.history().committed().next());
+        [ME, OTHER].into_iter().for_each(|from| _ = give(replica, from, Message::Accept { view, slot }));
+        replica.epoch().membership.incarnations.clone().into_iter().collect()
+    }
+
+    #[test]
+    fn a_leader_has_a_new_disk_named_and_so_voids_the_changes_that_name_the_lost_one() {
+        let mut replica = leader(three());
+        assert_eq!(change_of_disks(&Paxos, &replica), None);
+        replica.note(THIRD, 7, &mut Effects::new());
+        assert_eq!(name_disks(&mut replica), [(THIRD, 7)]);
+        give(&mut replica, OTHER, commit(2, [change(1, 0, &[ME, OTHER, THIRD])]));
+        assert_eq!((name(&replica), replica.epoch().membership.incarnation(THIRD)), (Slot(1), Some(7)));
+    }
+
+    #[test]
+    fn a_change_names_the_disk_of_a_learner_and_the_next_change_keeps_it() {
+        let with_learner = Membership { learners: set(&[THIRD]), ..Membership::of(set(&[ME, OTHER])) };
+        let mut first = start(three());
+        first.note(THIRD, 7, &mut Effects::new());
+        let membership = first.with_disks(with_learner);
+        let named = Change { nonce: 1, replaces: Slot::NONE, membership, contacts: Vec::new() };
+        let mut second = start(three());
+        give(&mut second, OTHER, commit(1, [Command::Change(Box::new(named))]));
+        assert_eq!(second.with_disks(three().founders()).incarnation(THIRD), Some(7));
+    }
+
+    #[test]
+    fn a_recovered_disk_is_named_only_by_a_change_that_was_written_after_it() {
+        let mut replica = start_from(three(), [Record::Recovering(7)].into_iter().collect());
+        give(&mut replica, OTHER, commit(1, [change(1, 0, &[ME, OTHER, THIRD])]));
+        assert!(!names_own_disk(&replica));
+        let membership = Membership { incarnations: [(ME, 7)].into(), ..three().founders() };
+        let named = Change { nonce: 2, replaces: Slot(1), membership, contacts: Vec::new() };
+        give(&mut replica, OTHER, commit(2, [Command::Change(Box::new(named))]));
+        assert!(names_own_disk(&replica));
     }
 }

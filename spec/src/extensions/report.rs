@@ -11,11 +11,9 @@ use serde::{Deserialize, Serialize};
 use crate::replica::Replica;
 use crate::rules::{Promised, Rules};
 use crate::types::command::Value;
-use crate::types::effect::Effects;
-use crate::types::history::{Entry, Slot};
-use crate::types::message::{Message, Report};
+use crate::types::history::Slot;
+use crate::types::message::Report;
 use crate::types::slots::Slots;
-use crate::types::view::View;
 
 /// What an acceptor has reported so far that promised a view.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -47,61 +45,51 @@ impl<V> Reported<V> {
 }
 
 impl<V: Value, R: Rules> Replica<V, R> {
-    /// Promises `view` again and reports about these slots: chosen values as far as they fit into the first part, then each
-    /// vote, in as many parts as it takes. What is more than a window's worth is asked for again.
-    pub(crate) fn report(&self, view: View, asked: Slots, effects: &mut Effects<V>) {
+    /// What a Promise says about these slots: chosen values as far as they fit into the first part, then each vote, in as many parts
+    /// as it takes. What is more than a window's worth is asked for again.
+    pub(crate) fn report(&self, asked: Slots) -> Vec<Part<V>> {
         let history = &self.durable.history;
         let committed = history.committed();
         let asked_for = |&(slot, _): &(Slot, _)| slot <= asked.up_to;
-        let mut part = Part::above(asked.above);
+        let (mut parts, mut part, mut bytes) = (Vec::new(), Part::about(asked), 0);
         for (slot, entry) in history.above(asked.above).take_while(asked_for).take(self.config.catch_up_max) {
-            if slot > committed || part.bytes + entry.command.size_bytes() > self.config.part_bytes {
+            if slot > committed || bytes + entry.command.size_bytes() > self.config.part_bytes {
                 break;
             }
-            part.add(slot, entry);
+            bytes += entry.command.size_bytes();
+            part.reports.push(Report::of(slot, entry));
         }
         let mut sent_bytes = 0;
         for (slot, entry) in history.above(committed.max(asked.above)).take_while(asked_for) {
-            let fits = part.bytes + entry.command.size_bytes() <= self.config.part_bytes;
+            let fits = bytes + entry.command.size_bytes() <= self.config.part_bytes;
             if !fits && !part.reports.is_empty() {
                 let before = Slot(slot.0 - 1);
-                sent_bytes += part.bytes;
-                let more = sent_bytes >= self.config.window_bytes;
-                part.send(view, before, (committed, more), effects);
-                if more {
-                    return;
+                sent_bytes += core::mem::take(&mut bytes);
+                (part.about.up_to, part.more) = (before, sent_bytes >= self.config.window_bytes);
+                if part.more {
+                    break;
                 }
-                part = Part::above(before);
+                parts.push(core::mem::replace(&mut part, Part::about(Slots { above: before, ..asked })));
             }
-            part.add(slot, entry);
+            bytes += entry.command.size_bytes();
+            part.reports.push(Report::of(slot, entry));
         }
-        part.send(view, asked.up_to, (committed, false), effects);
+        parts.push(part);
+        parts
     }
 }
 
-/// A part of a Promise that is being filled.
-struct Part<V> {
-    above: Slot,
-    reports: Vec<Report<V>>,
-    bytes: usize,
+/// A part of a Promise.
+pub(crate) struct Part<V> {
+    pub(crate) reports: Vec<Report<V>>,
+    pub(crate) about: Slots,
+    /// Whether the candidate must ask for the rest.
+    pub(crate) more: bool,
 }
 
-impl<V: Value> Part<V> {
-    fn above(above: Slot) -> Self {
-        Self { above, reports: Vec::new(), bytes: 0 }
-    }
-
-    fn add(&mut self, slot: Slot, entry: &Entry<V>) {
-        self.bytes += entry.command.size_bytes();
-        self.reports.push(Report::of(slot, entry));
-    }
-
-    fn send(self, view: View, up_to: Slot, (committed, more): (Slot, bool), effects: &mut Effects<V>) {
-        let Self { above, reports, .. } = self;
-        effects.send_when_durable(
-            view.leader,
-            Message::Promise { view, committed, reports, above, up_to, more },
-        );
+impl<V> Part<V> {
+    fn about(about: Slots) -> Self {
+        Self { reports: Vec::new(), about, more: false }
     }
 }
 
@@ -110,6 +98,8 @@ mod tests {
     use super::*;
     use crate::testing::{OTHER, give, open, prepare, propose, sent, start, three};
     use crate::types::config::Config;
+    use crate::types::message::Message;
+    use crate::types::view::View;
 
     const VIEW: View = View::new(1, OTHER);
 

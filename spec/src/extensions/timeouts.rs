@@ -22,6 +22,8 @@ const SILENT_TIMEOUTS: i64 = 3;
 const HUNG_TIMEOUTS: i64 = 4;
 /// The most unanswered lease requests that a leader remembers. Each grant costs a look at all of them.
 const ROUNDS_MAX: u64 = 1024;
+/// The patience of a leader that [awaits a catch-up](awaits_catch_up). No renewal with this patience counts towards a stall.
+const WITHOUT_END: Span = Span(1 << 60);
 /// The wait before a forwarded request is repeated doubles so often. More would delay clients after a partition has healed.
 const FORWARD_DOUBLINGS_MAX: u8 = 2;
 /// The wait of a server that is catching up, in intervals. Its requests are probably chosen, in slots that it has yet to learn.
@@ -60,6 +62,12 @@ pub struct Delays {
     pub finished_sync: Span,
     /// The members that a leader has [`skipped`], and so cannot expect votes from.
     pub skipped: ServerSet,
+    /// The members that are catching up, and so may have no room to vote.
+    pub catching_up: ServerSet,
+    /// The members whose catch-up has lately got further, or waits for a snapshot that this server is writing.
+    pub advancing: ServerSet,
+    /// The members that are out of this server's reach, and that one of its peers hears.
+    pub heard_elsewhere: ServerSet,
     /// See [`forwarded`].
     pub forwarded: Option<Forwarded>,
     /// Whether this server is catching up.
@@ -101,6 +109,9 @@ pub fn decide(replica: &Replica<impl Value, impl Rules>, timer: Timer, delays: &
             let Some(patience) = for_quorum(replica, Phase::Two, delays, sync) else {
                 return Verdict::Expire;
             };
+            if leading.idle_renewals > 0 && awaits_catch_up(replica, delays) {
+                return Verdict::Renew(WITHOUT_END);
+            }
             let is_arriving = leading.idle_renewals > 0 && !delays.proposal_arrives_at.is_empty();
             let patience =
                 if is_arriving { config.renew_interval.times(ROUNDS_MAX.cast_signed()) } else { patience };
@@ -173,6 +184,9 @@ pub fn renew<V: Value>(
     now: LocalTime,
     effects: &mut Effects<V>,
 ) {
+    if let (Role::Leading(leading), WITHOUT_END) = (&mut replica.role, patience) {
+        leading.idle_renewals = leading.idle_renewals.min(1);
+    }
     replica.on_renew_timeout(terms(replica, patience), now, effects);
 }
 
@@ -185,10 +199,35 @@ pub fn skipped(
     sync: impl Fn(ServerId) -> Span,
 ) -> ServerSet {
     up.insert(replica.config().me);
-    let hung_after = replica.config().election_timeout.times(HUNG_TIMEOUTS);
-    let voting = up.without(catching_up).iter().filter(|&it| sync(it) < hung_after).collect();
+    let voting = up.without(catching_up).iter().filter(|&it| !is_hung(replica, sync(it))).collect();
     let is_quorum = replica.rules().is_quorum(&replica.epoch().membership, Phase::Two, voting);
     if is_quorum { catching_up } else { ServerSet::EMPTY }
+}
+
+fn is_hung(replica: &Replica<impl Value, impl Rules>, sync: Span) -> bool {
+    sync >= replica.config().election_timeout.times(HUNG_TIMEOUTS)
+}
+
+/// Whether a leader's next commit waits for voters that are catching up, and the leader is to wait with it. A new view would inherit
+/// the open slots, and could serve no read until those voters have room for them.
+///
+/// The leader makes way if the other voters may have a quorum without those. It also makes way if a catch-up does not advance, unless
+/// there is no other server to lead, or to catch up from.
+fn awaits_catch_up(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> bool {
+    let (Role::Leading(leading), membership) = (replica.role(), &replica.epoch().membership) else {
+        return false;
+    };
+    let Some(next) = leading.proposals.get(&replica.history().committed().next()) else { return false };
+    let is_quorum = |phase, servers| replica.rules().is_quorum(membership, phase, servers);
+    let working: ServerSet =
+        delays.reachable.iter().filter(|it| !is_hung(replica, it.sync)).map(|it| it.server).collect();
+    let mut others =
+        working.union(delays.heard_elsewhere).intersection(membership.voters).without(delays.catching_up);
+    others.remove(replica.config().me);
+    let lagging = delays.catching_up.intersection(working);
+    let awaited = if others.is_empty() { lagging } else { lagging.intersection(delays.advancing) };
+    is_quorum(Phase::Two, next.votes.union(awaited))
+        && !(is_quorum(Phase::One, others) && is_quorum(Phase::Two, others))
 }
 
 /// Whether a leader is to resign, given the peers by whose clocks its own has stopped. Its timers would then repeat nothing and notice
@@ -256,7 +295,10 @@ fn terms(replica: &Replica<impl Value, impl Rules>, patience: Span) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::{ME, OTHER, THIRD, give, leader, open, prepare, renew, start, with_leases};
+    use crate::testing::{
+        ME, MINE, NOW, OTHER, THIRD, fire, give, leader, open, prepare, promise, renew, start, with_leases,
+    };
+    use crate::{Config, Message};
 
     fn with_syncs(syncs: &[i64]) -> Delays {
         let of = |(server, &sync)| Reachable {
@@ -358,5 +400,50 @@ mod tests {
         };
         assert_eq!(repeated_at(false), [1, 3, 7, 11, 13, 15]);
         assert_eq!(repeated_at(true), [1, 13]);
+    }
+
+    fn set(servers: &[u8]) -> ServerSet {
+        servers.iter().copied().map(ServerId).collect()
+    }
+
+    /// Whether a leader of so many servers is still in its view after a thousand terms. It reaches the servers `0..reached`, which
+    /// grant every round. Only the servers `0..voting` vote for its proposal.
+    fn keeps_its_view(servers: u8, (reached, voting): (u8, u8), delays: &Delays) -> bool {
+        let mut replica = start(Config::new(ME, servers, Span(9)));
+        replica.campaign(NOW, &mut Effects::new());
+        (0..servers).for_each(|from| _ = give(&mut replica, ServerId(from), promise(MINE)));
+        replica.submit(open(1), &mut Effects::new());
+        let vote = Message::Accept { view: MINE, slot: Slot(1) };
+        (0..voting).for_each(|from| _ = give(&mut replica, ServerId(from), vote.clone()));
+        let fast = |server| Reachable { server: ServerId(server), ..with_syncs(&[0]).reachable[0] };
+        let delays = Delays { reachable: (0..reached).map(fast).collect(), ..delays.clone() };
+        for round in 1..=3_000 {
+            match decide(&replica, Timer::Renew, &delays) {
+                Verdict::Renew(patience) => super::renew(&mut replica, patience, NOW, &mut Effects::new()),
+                _ => _ = fire(&mut replica, Timer::Renew, NOW),
+            }
+            let grant = Message::Grant { view: MINE, round, committed: Slot::NONE };
+            (0..reached).for_each(|from| _ = give(&mut replica, ServerId(from), grant.clone()));
+        }
+        matches!(replica.role(), Role::Leading(it) if it.view == MINE)
+    }
+
+    #[test]
+    fn a_leader_keeps_its_view_while_its_quorum_needs_voters_that_are_catching_up() {
+        let catching_up = |servers| Delays { catching_up: set(servers), ..Delays::default() };
+        assert!(!keeps_its_view(3, (2, 1), &Delays::default()));
+        assert!(keeps_its_view(3, (2, 1), &catching_up(&[1])));
+        assert!(keeps_its_view(5, (3, 1), &catching_up(&[1, 2])));
+        assert!(keeps_its_view(5, (3, 2), &Delays { advancing: set(&[2]), ..catching_up(&[2]) }));
+    }
+
+    #[test]
+    fn a_leader_makes_way_despite_a_catch_up_if_it_can_never_commit_or_the_others_have_a_quorum() {
+        let delays = Delays { catching_up: set(&[2]), advancing: set(&[2]), ..Delays::default() };
+        assert!(!keeps_its_view(5, (3, 1), &delays), "that voter will complete no quorum");
+        assert!(!keeps_its_view(5, (3, 2), &Delays { advancing: set(&[]), ..delays.clone() }));
+        assert!(!keeps_its_view(5, (5, 2), &delays), "servers 1, 3 and 4 have room");
+        assert!(!keeps_its_view(5, (3, 2), &Delays { heard_elsewhere: set(&[3, 4]), ..delays.clone() }));
+        assert!(keeps_its_view(5, (3, 2), &Delays { heard_elsewhere: set(&[3]), ..delays }));
     }
 }

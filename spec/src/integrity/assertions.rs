@@ -1,7 +1,15 @@
-//! What a server asserts around each call of its handlers. The model shows that none of it can happen, so it points to damaged
+//! What a server asserts around each call of its handlers. The model's sampled runs assert the same, so a violation points to damaged
 //! memory, a disk that lied, or a bug. The server must stop before that spreads.
+//!
+//! Three of the assertions are guards of the proof, restated from a leader's log and members. They ask no [`Rules`](crate::Rules), so
+//! a mistake must be made twice.
 
-use crate::{Input, Message, Replica, ServerId, Slot, Value, View};
+use crate::extensions::batch::Batch;
+use crate::extensions::message_batch::{MessageBatch, Votes};
+use crate::{
+    Command, Delivery, Effect, Input, Leading, LocalTime, Message, Record, Replica, Role, ServerId,
+    ServerSet, Slot, Value, View,
+};
 
 /// An invariant that does not hold.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -12,33 +20,132 @@ pub enum Violation {
     PromiseFell(View, View),
     /// The first slot was applied, and the log is committed without a gap only up to the second.
     AppliedPastGap(Slot, Slot),
+    /// The guard `choose`: a leader has committed this slot without a quorum's votes, or after the end of its epoch.
+    NotChosen(Slot),
+    /// The guard `in_epoch`: the server leads this view, whose epoch has ended.
+    LeadsEndedEpoch(View),
+    /// The guard `serve`: a read was served without a lease or a confirmed view, or before the reported slots were applied.
+    StaleRead,
 }
 
-/// Checks an input before the handlers get it.
-pub fn before<V: Value, R>(replica: &Replica<V, R>, input: &Input<V>) -> Option<Violation> {
-    let Input::Receive { from, message: Message::Commit { first, commands }, .. } = input else {
-        return None;
-    };
-    let history = replica.history();
-    let mut slots = (first.0..=history.committed().0).map(Slot).zip(commands);
-    let (slot, _) =
-        slots.find(|&(slot, theirs)| history.committed_command(slot).is_some_and(|ours| ours != theirs))?;
-    Some(Violation::Contradiction(*from, slot))
+/// What a server's state allows its next call. Work it out before the call.
+#[derive(Clone, Copy, Debug)]
+pub struct Allowed {
+    promised: View,
+    committed: Slot,
+    /// A leader's commits above `told` rest on its own count, which reaches up to `chosen`.
+    told: Slot,
+    chosen: Slot,
+    /// A leader's view, its reported slots, and the round after which its oldest waiting read has arrived.
+    led: Option<(View, Slot, u64)>,
+    /// The end of its lease, and its latest confirmed round.
+    lease: (Option<LocalTime>, u64),
 }
 
-/// Checks a server that had `promised` this view before the call.
-pub fn after<V: Value, R>(replica: &Replica<V, R>, promised: View) -> Option<Violation> {
-    let (now, committed) = (replica.durable.promised, replica.history().committed());
-    if now < promised {
-        return Some(Violation::PromiseFell(promised, now));
+impl Allowed {
+    /// For a call that brings neither votes nor chosen values.
+    pub fn of<V: Value, R>(replica: &Replica<V, R>) -> Self {
+        let (promised, committed, own) =
+            (replica.durable.promised, replica.history().committed(), leading(replica));
+        let led =
+            own.map(|it| (it.view, it.reported, it.reads.front().map_or(u64::MAX, |it| it.after_round)));
+        let lease = own.map_or((None, 0), |it| (it.lease.until, it.lease.confirmed));
+        Self { promised, committed, told: Slot::LAST, chosen: committed, led, lease }
     }
-    (replica.applied > committed).then_some(Violation::AppliedPastGap(replica.applied, committed))
+
+    /// Fails if the input contradicts the log.
+    pub fn of_input<V: Value, R>(replica: &Replica<V, R>, input: &Input<V>) -> Result<Self, Violation> {
+        let Input::Receive { from, message, .. } = input else { return Ok(Self::of(replica)) };
+        Self::of_message(replica, *from, message)
+    }
+
+    /// Like [`Self::of_input`].
+    pub fn of_batch<V: Value, R>(replica: &Replica<V, R>, batch: &Batch<V>) -> Result<Self, Violation> {
+        match *batch {
+            Batch::Receive((from, _), MessageBatch::One(ref it)) => Self::of_message(replica, from, it),
+            Batch::Receive((from, _), MessageBatch::Accept(run)) => Ok(Self::counted(replica, from, run)),
+            _ => Ok(Self::of(replica)),
+        }
+    }
+
+    fn of_message<V: Value, R>(
+        it: &Replica<V, R>,
+        from: ServerId,
+        message: &Message<V>,
+    ) -> Result<Self, Violation> {
+        match *message {
+            Message::Accept { view, slot } => {
+                Ok(Self::counted(it, from, Votes { view, first: slot, count: 1 }))
+            }
+            Message::Commit { first, ref commands } => {
+                let mut slots = (first.0..=it.history().committed().0).map(Slot).zip(commands);
+                let differs =
+                    |&(slot, theirs): &_| it.history().committed_command(slot).is_some_and(|it| it != theirs);
+                slots.find(differs).map_or(Ok(()), |(slot, _)| Err(Violation::Contradiction(from, slot)))?;
+                let told = Slot(first.0.saturating_add(commands.len() as u64).saturating_sub(1));
+                Ok(Self { told, chosen: Slot::LAST, ..Self::of(it) })
+            }
+            _ => Ok(Self::of(it)),
+        }
+    }
+
+    /// Counts a leader's votes, with those of `run`, up to the first slot that is not chosen.
+    fn counted<V: Value, R>(replica: &Replica<V, R>, from: ServerId, run: Votes) -> Self {
+        let (allowed, members) = (Self::of(replica), &replica.epoch.membership);
+        let Some(own) = leading(replica) else { return allowed };
+        let mut proposals = own.proposals.range(allowed.committed.next()..).peekable();
+        let is_chosen = |slot: &Slot| {
+            let mut votes = proposals.next_if(|it| it.0 == slot).map_or(ServerSet::EMPTY, |it| it.1.votes);
+            if run.view == own.view && (run.first..run.end()).contains(slot) {
+                votes.insert(from);
+            }
+            votes.intersection(members.voters).len() >= members.phase2_quorum
+                || replica.history().is_committed(*slot)
+        };
+        let chosen = (allowed.committed.0 + 1..).map(Slot).take_while(is_chosen).last();
+        Self { told: Slot::NONE, chosen: chosen.unwrap_or(allowed.committed), ..allowed }
+    }
+
+    /// Checks the server after the call, which it made at `now`. After a violation, the effects must not be carried out.
+    pub fn check<V: Value, R>(
+        self,
+        it: &Replica<V, R>,
+        now: LocalTime,
+        effects: &[Effect<V>],
+    ) -> Option<Violation> {
+        let after = Self::of(it);
+        if after.promised < self.promised {
+            return Some(Violation::PromiseFell(self.promised, after.promised));
+        } else if it.applied > after.committed {
+            return Some(Violation::AppliedPastGap(it.applied, after.committed));
+        } else if let Some((view, ..)) = after.led.filter(|led| led.0.epoch != it.epoch.name) {
+            return Some(Violation::LeadsEndedEpoch(view));
+        }
+        let (view, reported, oldest_read) = self.led?;
+        let ends_epoch = |slot| matches!(it.history().committed_command(Slot(slot)), Some(Command::Change(it)) if it.replaces == view.epoch);
+        let is_void =
+            |slot: Slot| view.epoch != it.epoch.name && (self.committed.0 + 1..slot.0).any(ends_epoch);
+        let (until, confirmed) =
+            if after.led.is_some_and(|led| led.0 == view) { after.lease } else { self.lease };
+        let may_serve = it.applied >= reported && (Some(now) < until || confirmed > oldest_read);
+        effects.iter().find_map(|effect| match *effect {
+            Effect::Persist(Record::Committed(slot) | Record::Learnt { slot, .. }) if slot > self.told => {
+                (slot > self.chosen || is_void(slot)).then_some(Violation::NotChosen(slot))
+            }
+            Effect::Deliver(Delivery::Serve(_)) if !may_serve => Some(Violation::StaleRead),
+            _ => None,
+        })
+    }
+}
+
+fn leading<V, R>(replica: &Replica<V, R>) -> Option<&Leading<V>> {
+    if let Role::Leading(leading) = &replica.role { Some(leading) } else { None }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::{OTHER, commit, give, open, start, three};
+    use crate::testing::{NOW, OTHER, commit, give, open, start, three};
 
     #[test]
     fn a_commit_may_repeat_a_committed_slot_and_may_not_contradict_it() {
@@ -46,7 +153,7 @@ mod tests {
         give(&mut replica, OTHER, commit(1, [open(1), open(2)]));
         let check = |second| {
             let message = commit(1, [open(1), open(second), open(3)]);
-            before(&replica, &Input::Receive { from: OTHER, incarnation: 0, message })
+            Allowed::of_input(&replica, &Input::Receive { from: OTHER, incarnation: 0, message }).err()
         };
         assert_eq!([2, 7].map(check), [None, Some(Violation::Contradiction(OTHER, Slot(2)))]);
     }
@@ -54,9 +161,10 @@ mod tests {
     #[test]
     fn a_fallen_promise_and_a_slot_applied_past_a_gap_are_violations() {
         let (mut replica, view) = (start(three()), View::new(1, OTHER));
-        assert_eq!(after(&replica, View::NONE), None);
-        assert_eq!(after(&replica, view), Some(Violation::PromiseFell(view, View::NONE)));
+        let (allowed, fell) = (Allowed::of(&replica), Violation::PromiseFell(view, View::NONE));
+        assert_eq!(allowed.check(&replica, NOW, &[]), None);
+        assert_eq!(Allowed { promised: view, ..allowed }.check(&replica, NOW, &[]), Some(fell));
         replica.applied = Slot(2);
-        assert_eq!(after(&replica, View::NONE), Some(Violation::AppliedPastGap(Slot(2), Slot::NONE)));
+        assert_eq!(allowed.check(&replica, NOW, &[]), Some(Violation::AppliedPastGap(Slot(2), Slot::NONE)));
     }
 }

@@ -1,6 +1,7 @@
 //! Comparing the copies of a state machine, by hashes of their updates and results.
 //!
-//! *With one wrong copy of three, no right one halts, and a disputed state is never installed.*
+//! *A disputed state is never installed, and one wrong copy of three outvotes no right one.* But a wrong state that has spread by a
+//! snapshot before any hash differed is two wrong copies, and those can outvote the right one.
 //!
 //! A copy that has restored a peer's snapshot has *inherited* that peer's mistakes, so the two may be one witness. It says so with
 //! each hash, until every other copy has agreed with it.

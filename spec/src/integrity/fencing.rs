@@ -140,11 +140,6 @@ pub struct OwnLog {
 }
 
 impl OwnLog {
-    /// Whether the log has records from before its starts were stored.
-    pub fn has_unknown_writer(&self) -> bool {
-        self.extent.began > 0 && self.starts.of_record(1).is_none()
-    }
-
     /// If the log lacks the marked record: how many records it can have in common with the marked log.
     fn lacks(&self, mark: Mark) -> Option<u64> {
         match self.starts.of_record(mark.record).zip(mark.writer) {

@@ -2,6 +2,7 @@
 
 use alloc::vec::Vec;
 
+use crate::extensions::report::Part;
 use crate::paxos::participation::Permit;
 use crate::replica::{Replica, Role};
 use crate::rules::Rules;
@@ -35,7 +36,12 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
         let is_news = view > self.durable.promised || hears;
         self.promise(permit, view, now, effects);
-        self.report(view, asked, effects);
+        // Phase 1b. The Promise reports this acceptor's votes, and leaves once the promise is on disk.
+        let committed = self.durable.history.committed();
+        for Part { reports, about: Slots { above, up_to }, more } in self.report(asked) {
+            let promise = Message::Promise { view, committed, reports, above, up_to, more };
+            effects.send_when_durable(view.leader, promise);
+        }
         // A candidate that repeats itself may hear nobody; and to a candidate its own Prepare is no sign of a leader.
         if is_news && matches!(self.role, Role::Follower) {
             self.await_leader(effects);

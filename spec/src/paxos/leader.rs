@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::paxos::lease::Lease;
 use crate::paxos::participation::Cause;
 use crate::replica::{Replica, Role};
+use crate::rules::fix::Fix;
 use crate::rules::{Phase, Rules};
 use crate::types::command::{Command, RequestId, Value};
 use crate::types::effect::{Delivery, Effect, Effects, ReadId, Timer, When};
@@ -231,6 +232,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     /// Figure 5.6, leader: upon receiving Accept (`handle_accept_msg`, Figure 5.4).
+    ///
+    /// An Accept for no slot is no vote. It says that a long proposal is still arriving at its sender, so the leader is not stalled.
+    /// No handler sends one: a caller may give it to a leader, where our servers use [`timeouts`](crate::internal::timeouts).
     pub(crate) fn on_accept(
         &mut self,
         from: ServerId,
@@ -244,7 +248,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             return;
         }
         if slot.is_none() {
-            leading.idle_renewals = 0; // A long value on a slow link is no stall.
+            leading.idle_renewals = 0;
         }
         if leading
             .proposals
@@ -255,37 +259,49 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Commits chosen slots in order, and none behind the one that ends the epoch.
-    fn commit_chosen(&mut self, effects: &mut Effects<V>) {
-        while let Role::Leading(leading) = &mut self.role
-            && self.rules.in_epoch(self.epoch.name, leading.view)
-        {
-            let slot = self.durable.history.committed().next();
-            let Some(proposal) = leading.proposals.get(&slot).filter(|proposal| proposal.chosen) else {
-                break;
-            };
-            let own_vote = self.durable.history.entry(slot).is_some_and(|entry| entry.view == leading.view);
-            let (view, changes) = (leading.view, matches!(proposal.command, Command::Change(_)));
-            let record = if own_vote {
-                Record::Committed(slot)
-            } else {
-                Record::Learnt { slot, command: proposal.command.clone() }
-            };
-            self.persist(record, effects);
-            if changes {
-                self.commit_change(view, effects);
-            } else if self.durable.history.committed() > slot && self.rules.applies_slots_learnt_ahead() {
-                self.apply_committed(effects); // One of them may end the epoch.
+    /// Applies what is committed, and lets a leader commit its chosen slots in order. The epoch follows what is applied, so a slot is
+    /// committed only once all before it are applied: any of them may have ended the epoch, and made the later votes void (E3).
+    fn commit_and_apply(&mut self, effects: &mut Effects<V>) {
+        let mut change = None;
+        loop {
+            self.apply_committed(effects);
+            if let Some((view, former)) = change.take() {
+                self.announce_change(view, former, effects);
             }
+            if !self.commit_next(&mut change, effects) {
+                return;
+            }
+            // An old bug.
+            while !self.rules.applies_slots_learnt_ahead()
+                && change.is_none()
+                && self.commit_next(&mut change, effects)
+            {}
         }
+    }
+
+    /// Commits the next slot, if this server leads and has it chosen. For a change of members, it notes its view and the members so far.
+    fn commit_next(&mut self, change: &mut Option<(View, ServerSet)>, effects: &mut Effects<V>) -> bool {
+        let Role::Leading(Leading { view, proposals, .. }) = &self.role else { return false };
+        let slot = self.durable.history.committed().next();
+        let is_current = self.rules.in_epoch(self.epoch.name, *view);
+        let Some(Proposal { command, .. }) = proposals.get(&slot).filter(|it| it.chosen && is_current) else {
+            return false;
+        };
+        *change = matches!(command, Command::Change(_)).then(|| (*view, self.others().collect()));
+        let own_vote = self.durable.history.entry(slot).is_some_and(|entry| entry.view == *view);
+        let record = if own_vote {
+            Record::Committed(slot)
+        } else {
+            Record::Learnt { slot, command: command.clone() }
+        };
+        self.persist(record, effects);
+        true
     }
 
     /// Brings everything that depends on the committed slots in line with them.
     pub(crate) fn advance_committed(&mut self, now: LocalTime, effects: &mut Effects<V>) {
         let submitted_here = self.waiting.len();
-        self.apply_committed(effects); // What another server told may have ended the epoch.
-        self.commit_chosen(effects);
-        self.apply_committed(effects);
+        self.commit_and_apply(effects);
         self.end_repair(effects);
         self.end_view(effects);
         self.begin_recovery(effects);
@@ -388,7 +404,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Serves the reads whose time has come (4.3.2), and asks for a confirmation if others still wait.
+    /// Serves the reads whose time has come (4.3.2), and asks for a round if the newest still needs one.
     pub(crate) fn serve_reads(&mut self, now: LocalTime, effects: &mut Effects<V>) {
         let (lease, known) = match &self.role {
             Role::Leading(leading) if leading.reads.is_empty() => return,
@@ -409,8 +425,11 @@ impl<V: Value, R: Rules> Replica<V, R> {
             effects.deliver(Delivery::Serve(parked.read));
             leading.reads.pop_front();
         }
-        let asked = leading.lease.requested > leading.lease.confirmed;
-        if !leading.reads.is_empty() && !lease && !asked {
+        let Lease { requested, confirmed, .. } = leading.lease;
+        let needs_round = |read: &ParkedRead| {
+            read.after_round >= confirmed || self.rules.lacks(Fix::ConfirmedReadAsksNoRound)
+        };
+        if !lease && requested <= confirmed && leading.reads.back().is_some_and(needs_round) {
             self.request_lease(1, now, effects);
         }
     }

@@ -17,7 +17,7 @@ pub struct Membership {
     pub voters: ServerSet,
     /// Who is told the same, answers like them and does not count. So a server has caught up before it gets a vote.
     pub learners: ServerSet,
-    /// Which disk of a voter speaks for it, where that is not its first.
+    /// Which disk of a member speaks for it, where that is not its first.
     pub incarnations: BTreeMap<ServerId, Incarnation>,
     /// How many promises establish a view.
     pub phase1_quorum: u8,
@@ -55,8 +55,12 @@ impl Membership {
 
     /// Which disk speaks for that server; none if it has no vote.
     pub fn incarnation(&self, server: ServerId) -> Option<Incarnation> {
-        let named = || self.incarnations.get(&server).copied().unwrap_or(0);
-        self.voters.contains(server).then(named)
+        self.voters.contains(server).then(|| self.disk_of(server))
+    }
+
+    /// The disk that is named for a server, with or without a vote.
+    pub(crate) fn disk_of(&self, server: ServerId) -> Incarnation {
+        self.incarnations.get(&server).copied().unwrap_or(0)
     }
 
     /// Whether the quorums can be had, and any of phase 1 meets any of phase 2.

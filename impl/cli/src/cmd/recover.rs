@@ -16,9 +16,9 @@ Examples:
   leasehold recover --config 2.toml && leasehold node --config 2.toml    server 2's disk was lost or is damaged
 
 A server whose disk is lost or damaged beyond repair has forgotten its promises and votes. This command creates a new
-log and moves any old data aside; nothing is deleted. Once started, the server fetches its state from every other
-server. It votes again when all have answered and any lease that it may have granted has expired. If a server is down,
-recovery waits; `leasehold status` names it. Recover one server at a time: two recovering servers cannot help each other.
+log and moves any old data aside; nothing is deleted. Once started, the server fetches its state from the
+others. It votes again when a working majority has accepted its new disk, or all other voters have answered. Otherwise
+recovery waits, and `leasehold status` names the missing servers. So recover one server at a time.
 
 If servers have joined since its configuration was written, first append them to `servers` and `server_keys`.";
 
@@ -67,7 +67,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     eprintln!(
         "server {server}: reinitialised {directory} as incarnation {incarnation}. Start the server with the program that \
          it ran before (for the key-value store, `leasehold node --config {}`): it votes again once it has recovered from \
-         every other server",
+         the other servers",
         path.display()
     );
     Ok(Exit::Done)

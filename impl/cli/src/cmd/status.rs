@@ -12,7 +12,7 @@ use std::time::Duration;
 use clap::Args;
 use comfy_table::Table;
 use comfy_table::presets::NOTHING;
-use leasehold_engine::internal::Paths;
+use leasehold_engine::internal::{Paths, with_writes_waiting};
 use leasehold_engine::names::Address;
 use leasehold_engine::status::{Health, Status, Verdict};
 use leasehold_engine::wire::GROUP;
@@ -116,8 +116,9 @@ impl Look {
         let mut destination = destination.clone();
         let in_file = is_in_order.then_some(destination.servers.len());
         let (heard, statuses, blocked, groups, paths, send_error) = loop {
-            let Heard { answers: heard, mut paths, doubts, send_error, .. } =
+            let Heard { answers: mut heard, mut paths, doubts, writes_wait, send_error, .. } =
                 poll_paths(&destination, GROUP, timeout).map_err(Failure::runtime)?;
+            move_to_own_places(&mut heard);
             let statuses: Vec<_> = heard.iter().filter_map(|(_, status)| status.clone()).collect();
             // Further polls need not wait again for those that are down. Host names must keep their places, beside their keys.
             let mut up = destination.clone();
@@ -151,6 +152,9 @@ impl Look {
             if destination.servers.len() == heard.len() {
                 let mut blocked = group::blocked(&groups, &up, timeout)?;
                 blocked.extend(doubts::note(&doubts, &mut groups));
+                for group in groups.iter_mut().filter(|it| writes_wait.contains(&it.id)) {
+                    group.verdict = with_writes_waiting(group.verdict);
+                }
                 break (heard, statuses, blocked, groups, paths, send_error);
             }
         };
@@ -221,6 +225,16 @@ impl Look {
         });
         self.paths.add_to(&mut object);
         object
+    }
+}
+
+/// An address is listed twice if a server has taken a former one's place. Its answer belongs to the id that has answered.
+fn move_to_own_places(heard: &mut [(Address, Option<Status>)]) {
+    for place in 0..heard.len() {
+        let own = heard[place].1.as_ref().map_or(place, |status| status.server.into());
+        if heard.get(own).is_some_and(|(address, _)| *address == heard[place].0) {
+            heard.swap(place, own);
+        }
     }
 }
 

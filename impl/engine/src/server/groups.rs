@@ -1,5 +1,6 @@
 //! The Paxos groups that this server hosts or knows of, with their members and state machines.
 
+pub(crate) mod catch_up_news;
 pub(crate) mod directory;
 pub(crate) mod group;
 pub(crate) mod group_start;

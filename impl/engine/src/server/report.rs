@@ -108,6 +108,8 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
         let doubt = groups.get(group).and_then(|it| it.host.doubt()).filter(|_| is_member);
         let doubted_peers = groups.get(group).map_or(ServerSet::EMPTY, |it| it.doubted_peers(now));
         let verdict = verdict.with_doubted(doubted_peers.iter().chain(doubt.map(|_| setup.server)).collect());
+        let verdict = verdict.with_broken(self.mesh.broken()).with_unready(catching_up, catching_up);
+        let writes_wait = survey.where_writes_wait(now).any(|it| it == group);
         GroupReport {
             is_behind: is_member && survey.is_behind(group, applied, now),
             disputers: doubt.unwrap_or_default().disputers,
@@ -123,7 +125,7 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
             is_member,
             leader: survey.leader(group, groups, now),
             lacks_leader: survey.lacks_leader(group, groups, now),
-            verdict: verdict.with_broken(self.mesh.broken()).with_unready(catching_up, catching_up),
+            verdict: if writes_wait { verdict.with_writes_waiting() } else { verdict },
             status,
         }
     }

@@ -44,6 +44,8 @@ enum Finding {
     NoLeader,
     /// Updates are chosen, but no voter may give their results.
     AllDoubted,
+    /// The leader needs the votes of servers that have no room for them until they have caught up.
+    AwaitsCatchUp,
     /// Only this many servers were asked.
     TooFewAsked(u8),
     Works,
@@ -213,6 +215,16 @@ impl Verdict {
         Self { finding: if has_none { Finding::AllDoubted } else { self.finding }, doubted, ..self }
     }
 
+    /// Adds the leader's word that writes wait for a catch-up.
+    pub(crate) fn with_writes_waiting(self) -> Self {
+        let finding = if self.finding == Finding::Works { Finding::AwaitsCatchUp } else { self.finding };
+        Self { finding, ..self }
+    }
+
+    pub(crate) fn awaits_catch_up(&self) -> bool {
+        self.finding == Finding::AwaitsCatchUp
+    }
+
     /// The verdict's severity.
     #[must_use]
     pub fn health(&self) -> Health {
@@ -220,6 +232,7 @@ impl Verdict {
             Finding::Works if self.faults().is_empty() => Health::Well,
             Finding::Works => Health::Impaired,
             Finding::AllDoubted
+            | Finding::AwaitsCatchUp
             | Finding::NoLeader
             | Finding::NoQuorum
             | Finding::NoAnswer
@@ -231,7 +244,10 @@ impl Verdict {
     /// Whether, in every group, enough servers vote to write or, without a leader, to elect one.
     #[must_use]
     pub fn has_quorum(&self) -> bool {
-        matches!(self.finding, Finding::Works | Finding::NoLeader | Finding::AllDoubted)
+        matches!(
+            self.finding,
+            Finding::Works | Finding::NoLeader | Finding::AllDoubted | Finding::AwaitsCatchUp
+        )
     }
 
     fn faults(&self) -> String {
@@ -271,6 +287,9 @@ impl fmt::Display for Verdict {
             Finding::Works => f.write_str(&faults),
             Finding::NoLeader => write!(f, "no leader yet{in_group}: writes wait{because}"),
             Finding::AllDoubted => write!(f, "no trusted copy{in_group}: reads and writes wait{because}"),
+            Finding::AwaitsCatchUp => {
+                write!(f, "the quorum needs a server that lags{in_group}: writes wait{because}")
+            }
             Finding::NoQuorum => write!(f, "no quorum{in_group}: writes wait{because}"),
             Finding::NoAnswer => write!(f, "no server answers{in_group}"),
             Finding::Stalled => f.write_str("stalled: this server stands still. Check its disk"),

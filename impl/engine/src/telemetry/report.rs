@@ -93,7 +93,7 @@ impl Report {
     }
 
     /// Why clients should use another server, as words that follow "this server"; none if they should use this one. Only the groups
-    /// that are `in_use` count. One of them without a quorum is no reason while another works, since no server would do better.
+    /// that are `in_use` count. One of them whose writes wait is no reason while another works, since no server would do better.
     #[must_use]
     pub fn why_not_ready(&self, in_use: impl Fn(u16) -> bool) -> Option<&'static str> {
         let working = || self.groups.iter().filter(|it| in_use(it.group) && it.verdict.has_quorum());
@@ -105,6 +105,9 @@ impl Report {
             working().any(|it| it.lacks_leader).then_some("does not reach a leader"),
             working().any(|it| it.is_behind).then_some("is catching up"),
             working().any(|it| it.is_stuck).then_some("has a state machine that does not answer"),
+            working()
+                .all(|it| it.verdict.awaits_catch_up())
+                .then_some("lets writes wait until a voter has caught up"),
         ];
         reasons.into_iter().flatten().next()
     }
@@ -167,5 +170,18 @@ mod tests {
             (report.verdict().health(), report.verdict().to_string()),
             (Health::Unknown, "removed: ask the current members".into())
         );
+    }
+
+    #[test]
+    fn writes_that_wait_for_a_catch_up_are_in_the_verdict_and_leave_the_quorum_for_reads() {
+        let mut report = report();
+        report.groups[0].verdict = report.groups[0].verdict.with_writes_waiting();
+        let verdict = report.verdict();
+        assert!(
+            verdict.to_string().starts_with("the quorum needs a server that lags: writes wait"),
+            "{verdict}"
+        );
+        assert!(verdict.health() == Health::Waiting && verdict.has_quorum());
+        assert_eq!(report.why_not_ready(|_| true), Some("lets writes wait until a voter has caught up"));
     }
 }

@@ -13,7 +13,7 @@ use thiserror::Error;
 use super::{Origin, format_11, shorten};
 
 /// The format's version. Version and magic number are read before anything else.
-pub(super) const FORMAT: u8 = 12;
+pub(super) const FORMAT: u8 = 13;
 /// The oldest format that is read. Each has [other handlers](super::rules), and 12 has a [longer state](format_11).
 const FORMAT_OLDEST: u8 = 6;
 const MAGIC: [u8; 7] = *b"LEASTRC";

@@ -289,7 +289,7 @@ impl Recorder {
     pub(crate) fn appended(&mut self, group: u16, record: &Record<Payload>) {
         self.appended += 1;
         match record {
-            Record::Snapshot(_) | Record::Recovering(_) => {
+            Record::Snapshot(_) | Record::Recovering(_) | Record::Recovered { .. } => {
                 self.note(&Entry::Appended { group, record: Cow::Borrowed(record) });
             }
             record => self.done.add(group, Deed::Appended(record)),

@@ -1,9 +1,10 @@
 //! The rules under which a trace is replayed: those that the handlers followed in the release that wrote its format.
 //!
 //! The format rises whenever the handlers' behaviour changes. Formats 6 to 9 have the same encoding: 0.1.1 wrote 6, 0.1.2 wrote 7,
-//! and 0.1.3 wrote 8. So have 10, which 0.1.4 wrote, and 11, which 0.1.5 wrote.
+//! and 0.1.3 wrote 8. So have 10, which 0.1.4 wrote, and 11, which 0.1.5 wrote; and 12, which 0.1.6 wrote, and 13.
 
 use serde::{Deserialize, Serialize};
+use spec::internal::Fix;
 use spec::{Config, Paxos, Rules, Slot, Span, View};
 
 use crate::handlers;
@@ -15,8 +16,15 @@ pub(super) struct RulesOf {
     pub(super) format: u8,
 }
 
-// One method for each rule that has changed: the last format with the old answer, and that answer.
+// For each fix, and each rule that has changed: the last format with the old answer, and that answer.
 impl Rules for RulesOf {
+    fn lacks(&self, fix: Fix) -> bool {
+        self.format
+            <= match fix {
+                Fix::ConfirmedReadAsksNoRound => 12,
+            }
+    }
+
     fn says_it_hears(&self, has_part: bool, answers_part: bool) -> bool {
         if self.format <= 7 { has_part } else { Paxos.says_it_hears(has_part, answers_part) }
     }

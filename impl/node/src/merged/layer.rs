@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use leasehold_engine::clock::millis;
 use leasehold_engine::host::{Applied, Done};
 use leasehold_engine::internal::{
-    Asker, LACKS_STATE, Taken, Work, check_applier, dispute_alarm, start_applier,
+    Asker, HUNG_AFTER, LACKS_STATE, Taken, Work, check_applier, dispute_alarm, start_applier,
 };
 use leasehold_engine::payload::Payload;
 use leasehold_engine::server::{SnapshotPolicy, Stopped};
@@ -56,7 +56,8 @@ pub struct Layer<M> {
     watch: Watch,
     tick_at: LocalTime,
     slow_read_at: Option<LocalTime>,
-    /// As of the last tick: whether this server is in every group, and whether the primary is known to run.
+    /// As of the last tick: the executors that run, whether this server is in every group, and whether the primary is known to run.
+    executors: ServerSet,
     is_member: bool,
     has_primary: bool,
     alarms: Vec<String>,
@@ -96,6 +97,7 @@ impl<M: StateMachine> Layer<M> {
             watch: Watch::default(),
             tick_at: LocalTime(i64::MIN),
             slow_read_at: None,
+            executors: ServerSet::EMPTY,
             is_member: true,
             has_primary: false,
             alarms: Vec::new(),
@@ -221,7 +223,11 @@ impl<M: StateMachine> Layer<M> {
         executor.follow_up(spawn)?;
         self.alarms.extend(self.watch.of_machine(executor, now));
         let doubt = Doubt::of(&executor.applier);
-        self.slow_read_at = executor.share_slow_read(now, |read| server.share_news(doubt, read));
+        self.slow_read_at = executor.share_slow_read(now, |read| {
+            let mut of_peers = server.share_news(doubt, read);
+            of_peers.admit_overdue(self.me, self.executors, HUNG_AFTER, now);
+            of_peers
+        });
         // Twice: turns that are given up may end a read's wait, and that read is then the next call.
         let is_here = self.machine.is_some();
         self.has_work = is_here && executor.prepare_call(streams);
@@ -245,9 +251,9 @@ impl<M: StateMachine> Layer<M> {
             (0..self.groups).filter_map(|group| server.servers_of(group)).reduce(ServerSet::intersection);
         self.is_member = everywhere.is_none_or(|servers| servers.contains(self.me));
         self.comparison.set_members(server.servers_of(GROUP).unwrap_or(ServerSet::EMPTY));
-        self.has_primary = streams[0].primary.zip(everywhere).is_some_and(|(it, servers)| {
-            servers.contains(it) && self.comparison.executes(it) && (it == self.me || server.is_able(it))
-        });
+        let runs = |&it: &ServerId| self.comparison.executes(it) && (it == self.me || server.is_able(it));
+        self.executors = everywhere.iter().flat_map(|it| it.iter()).filter(runs).collect();
+        self.has_primary = streams[0].primary.is_some_and(|it| self.executors.contains(it));
         let alarm = if let Some(executor) = executor {
             executor.drop_abandoned_reads();
             self.progress.tick(streams, executor, self.comparison.furthest());

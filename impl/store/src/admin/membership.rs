@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use leasehold_engine::members::{Contacts, Members};
 use spec::shard::{DIRECTORY, GroupId};
-use spec::{Change, Refusal, ServerId, ServerSet};
+use spec::{Change, Epoch, Membership, Refusal, ServerId, ServerSet};
 
 use super::error::Cause;
 use super::progress::Progress;
@@ -69,7 +69,8 @@ pub(super) async fn run(
             if let Some(heir) = heir(&goal.groups[&group], step).filter(|_| handed_over.insert(group)) {
                 let _ = client.in_group(group).transfer(heir).await;
             } else {
-                take(progress, group, step, goal.change(group, step, client.nonce())).await?;
+                let change = goal.change(group, step, client.nonce());
+                take(progress, group, step, (change, &goal.groups[&group].epoch)).await?;
             }
         }
     }
@@ -162,12 +163,12 @@ fn heir(members: &Members, step: Step) -> Option<ServerId> {
     heirs.iter().next().filter(|_| !voters.contains(members.server))
 }
 
-/// Takes a step, unless the leader misses a server; the next round's check then decides.
+/// Takes a step, unless the leader misses a server or has just named a new disk; the next round's check then decides.
 async fn take(
     progress: &mut Progress<'_, impl FnMut(Event)>,
     group: GroupId,
     step: Step,
-    change: Change,
+    (change, planned_for): (Change, &Epoch),
 ) -> Result<(), Cause> {
     let client = progress.client.in_group(group);
     // This leads the session to the leader. After a redirect, a refusal would not prove that no copy was accepted.
@@ -182,11 +183,21 @@ async fn take(
             return Ok(());
         }
         Err(ClientError::Removed(_)) => return Ok(()),
+        Err(ClientError::Superseded) if has_only_other_disks(&client, planned_for).await => return Ok(()),
         Err(ClientError::ChangeUnknown(_)) if is_in_force(&client, &change).await => {}
         Err(error) => return Err(progress.failed(step, group, error)),
     }
     progress.note(step).await;
     Ok(())
+}
+
+/// Whether a group has the members of an earlier epoch. Its leader begins such an epoch by itself, for a server with a new disk.
+async fn has_only_other_disks(client: &Client, earlier: &Epoch) -> bool {
+    survey::members(client).await.is_ok_and(|Members { epoch, .. }| {
+        let incarnations = earlier.membership.incarnations.clone();
+        Membership { incarnations, ..epoch.membership } == earlier.membership
+            && epoch.contacts == earlier.contacts
+    })
 }
 
 /// Whether a change whose answer was lost has taken effect.

@@ -1,6 +1,6 @@
 //! Polls servers for their status and settings.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -52,6 +52,8 @@ pub struct Heard<T> {
     pub paths: Paths,
     /// The copies that are in doubt, by group and server.
     pub doubts: BTreeMap<(u16, ServerId), Doubt>,
+    /// The groups whose writes wait for a catch-up.
+    pub writes_wait: BTreeSet<u16>,
     /// What the operating system last refused to send.
     pub send_error: Option<String>,
 }
@@ -150,6 +152,7 @@ fn ask_all<T>(
             answers: Vec::new(),
             paths: Paths::default(),
             doubts: BTreeMap::new(),
+            writes_wait: BTreeSet::new(),
             send_error: None,
         });
     }
@@ -192,5 +195,11 @@ fn ask_all<T>(
         })
         .collect();
     let send_error = link.socket.take_send_error().map(|(_, error)| error);
-    Ok(Heard { answers, paths: Paths::of_all(link.paths.values()), doubts: link.doubts, send_error })
+    Ok(Heard {
+        answers,
+        paths: Paths::of_all(link.paths.values()),
+        doubts: link.doubts,
+        writes_wait: link.writes_wait,
+        send_error,
+    })
 }

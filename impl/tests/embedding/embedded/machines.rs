@@ -239,6 +239,38 @@ fn a_slow_query_costs_no_lease_and_is_not_run_for_each_repetition() {
     assert!(knobs.calls("query") <= 2, "one repetition may cross the answer");
 }
 
+/// The only follower's state machine hangs, so its backlog fills, and it has no room to vote.
+#[needs::long]
+#[test]
+fn a_leader_keeps_its_view_and_its_reads_while_its_quorum_needs_a_voter_that_lags() {
+    let mut all = Counters::stopped(Cluster::of(3).lease_ms(1_000).prepare(), 3, None);
+    (0..3).for_each(|id| all.start(id));
+    all.add(0, 1);
+    let leads = |id: &u8| all.nodes[id].status().is_some_and(|it| it.role == Standing::Leading);
+    let leader = wait_for("a leader", || (0..3).find(leads));
+    let lagging = (leader + 1) % 3;
+    all.stop((leader + 2) % 3).unwrap();
+    all.knobs[&lagging].hang_in("apply");
+    let node = &all.nodes[&leader];
+    let (view, verdict) = (node.status().unwrap().view, || all.cluster.run("status").stdout);
+    let mut updates = Vec::new();
+    wait_until("the follower's backlog is full", || {
+        let status = node.status().unwrap();
+        if status.counters.applied > updates.len() as u64 {
+            updates.push(node.propose(vec![0xFF; 1_000_000]));
+        }
+        updates.len() > 64 && verdict().starts_with("the quorum needs a server that lags: writes wait")
+    });
+    for _ in 0..50 {
+        node.read("").wait().unwrap();
+        std::thread::sleep(std::time::Duration::from_millis(100));
+    }
+    assert_eq!(node.status().unwrap().view, view);
+    all.knobs[&lagging].hang_in("");
+    all.nodes[&lagging].propose("").wait().unwrap();
+    assert!(!verdict().contains("writes wait"));
+}
+
 #[needs::long]
 #[test]
 fn a_full_backlog_makes_the_node_busy_and_loses_nothing() {

@@ -34,7 +34,7 @@ use surroundings::Surroundings;
 pub(super) const DECISION: Decision = Decision {
     name: "cluster",
     handler: "integrity/{apply,copies,handover,slow_reads}.rs",
-    claim: "a doubted state stays in, no right copy halts, a read blocks one server, and reads return",
+    claim: "a doubted state stays in, one wrong copy halts no right one, a read leaves a server free, and reads return",
     mistakes: &[
         HEIR_IS_WITNESS,
         DISPUTED_STATE_SENT,
@@ -89,11 +89,9 @@ const SNAPSHOT_WITHOUT_LINEAGE: Mistake = Mistake {
     name: "snapshot-without-lineage",
     instead: "a server that catches up by a snapshot takes no lineage",
 };
-const DOUBTED_PEER_HEARD: Mistake =
-    Mistake { name: "doubted-peer-heard", instead: "a server without a lineage takes any peer's values" };
 const PARTNER_DOUBTED: Mistake = Mistake {
     name: "partner-doubted",
-    instead: "a server doubts the lineage of a peer with which it began the history",
+    instead: "a server that has voted, and has no lineage yet, ignores a peer that has one",
 };
 
 const RUNS: usize = 2_000;

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use spec::internal::{assertions, checkpoint};
+use spec::internal::assertions::Violation;
+use spec::internal::checkpoint;
 use spec::{
     Config, Durable, Effect, Effects, Input, LocalTime, Message, Record, Replica, Role, ServerId, Snapshot,
     Timer, When,
@@ -64,7 +65,7 @@ pub(super) struct Cluster<'a> {
     /// Whether a batch has differed from its single inputs.
     pub(super) has_unequal_batch: bool,
     /// Why a real server would have stopped itself in the latest step.
-    pub(super) failed_assertion: Option<assertions::Violation>,
+    pub(super) failed_assertion: Option<Violation>,
 }
 
 impl<'a> Cluster<'a> {
@@ -249,12 +250,12 @@ impl<'a> Cluster<'a> {
         }
         self.has_unequal_batch |= event.is_unequal_batch(replica, now);
         let expected = event.give(twin.get_or_insert_with(|| twin::of(replica)), now);
-        let (promised, before) = (
-            replica.durable().promised,
-            event.inputs().iter().find_map(|it| assertions::before(replica, it)),
-        );
+        let allowed = event.allowed(replica);
         let effects = event.give(replica, now);
-        self.failed_assertion = before.or_else(|| assertions::after(replica, promised));
+        let violation = allowed.map_or_else(Some, |it| it.check(replica, now, effects.as_slice()));
+        // A guard stops a variant before its harm, which the run is to show.
+        self.failed_assertion =
+            violation.filter(|it| !is_guard(*it) || replica.rules().0 == RuleSet::default());
         twin::demand(effects == expected);
         effects
     }
@@ -325,4 +326,9 @@ impl<'a> Cluster<'a> {
         };
         self.schedule(at, to, event);
     }
+}
+
+/// Whether a violation is of a guard of the proof, so that nothing else has gone wrong yet.
+pub(super) fn is_guard(violation: Violation) -> bool {
+    matches!(violation, Violation::NotChosen(_) | Violation::LeadsEndedEpoch(_) | Violation::StaleRead)
 }

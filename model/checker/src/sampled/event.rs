@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use spec::internal::assertions::{Allowed, Violation};
 use spec::internal::{Batch, equals_its_inputs, equals_its_reads, step_batch, step_reads};
 use spec::{Delivery, Effect, Effects, Input, LocalTime, Message, ReadId, Record, Replica, ServerId};
 
@@ -56,6 +57,17 @@ impl Event {
             _ => {}
         }
         effects
+    }
+
+    /// What a server would assert about the call.
+    pub(super) fn allowed(&self, replica: &Replica<Value, Recording>) -> Result<Allowed, Violation> {
+        match self {
+            Self::Input(input) => Allowed::of_input(replica, input),
+            Self::Batch(inputs) => {
+                batch(inputs).map_or(Ok(Allowed::of(replica)), |it| Allowed::of_batch(replica, &it))
+            }
+            _ => Ok(Allowed::of(replica)),
+        }
     }
 
     /// Whether it is a batch that this server would take otherwise than its single inputs.

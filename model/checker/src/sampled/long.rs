@@ -35,6 +35,7 @@ pub(super) fn judge(mut cluster: Cluster<'_>, skipped: &[&str], steps: &mut Vec<
             cluster.calm_down();
         }
         faults.compact(&mut cluster);
+        faults::name_new_disks(&mut cluster);
         clients.ask(&mut cluster, now < load_ends);
         while cluster.next_time().map_err(|why| (RECOVERABILITY, why))?.is_some_and(|at| at < now + TURN) {
             let Some(step) = cluster.step() else { break };

@@ -210,3 +210,16 @@ fn a_new_leader_skips_the_chosen_slots_that_it_must_fetch_however_many() {
     assert_eq!(proposed(&replica), [far + 1, far + 2]);
     assert!(replica.history().is_committed(Slot(5)));
 }
+
+#[test]
+fn a_confirmed_read_that_waits_for_slots_asks_for_no_further_round() {
+    let mut replica = lagging_leader();
+    let asks =
+        |effects: Vec<Effect<u8>>| sent(&effects).iter().any(|it| matches!(it.1, Message::Renew { .. }));
+    assert!(asks(told(|effects| replica.read(1, NOW, effects))));
+    let grant = Message::Grant { view: MINE, round: 1, committed: Slot::NONE };
+    assert!(![ME, OTHER].into_iter().any(|from| asks(give(&mut replica, from, grant.clone()))));
+    assert!(asks(told(|effects| replica.read(2, NOW, effects))), "a later read needs a later round");
+    let served = give(&mut replica, OTHER, commit(1, [open(1)]));
+    assert_eq!(served, [served[0].clone(), Effect::Deliver(Delivery::Serve(1))]);
+}

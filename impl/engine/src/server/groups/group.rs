@@ -7,6 +7,7 @@ use spec::{
     Command, Durable, Incarnation, LocalTime, Message, Record, Role, ServerId, ServerSet, Slot, Snapshot,
 };
 
+use super::catch_up_news::CatchUpNews;
 use crate::handlers::Replica;
 use crate::host::Host;
 use crate::payload::Payload;
@@ -50,6 +51,7 @@ pub(crate) struct Group<S> {
     pub(crate) in_transit: InTransit,
     /// The servers that get chosen values from here.
     pub(crate) lagging: LiteMap<ServerId, CatchUp>,
+    pub(crate) catch_up_news: CatchUpNews,
     pub(crate) host: Host<S>,
     /// The peers whose copy is in doubt, each with the time until which that is believed.
     pub(crate) doubted_until: LiteMap<ServerId, LocalTime>,
@@ -88,6 +90,7 @@ impl<S: StateMachine> Group<S> {
             timers,
             in_transit: InTransit::default(),
             lagging: LiteMap::new(),
+            catch_up_news: CatchUpNews::default(),
             host,
             doubted_until: LiteMap::new(),
             snapshots,
@@ -146,6 +149,20 @@ impl<S: StateMachine> Group<S> {
     /// The peers that have lately said that their copy is in doubt.
     pub(crate) fn doubted_peers(&self, now: LocalTime) -> ServerSet {
         self.doubted_until.iter().filter(|(_, until)| now < **until).map(|(&server, _)| server).collect()
+    }
+
+    /// See [`Delays::advancing`](spec::internal::timeouts::Delays::advancing).
+    pub(crate) fn advancing_peers(&self, now: LocalTime) -> ServerSet {
+        let prepares = self.snapshots.is_writing_own() || self.sending.is_checking();
+        self.catch_up_news.advancing(now).chain(self.sending.receivers().filter(|_| prepares)).collect()
+    }
+
+    /// Whether this server has lately got further, or is busy with a peer's snapshot.
+    pub(crate) fn advances(&mut self, now: LocalTime) -> bool {
+        let position = (self.replica.history().committed(), self.host.applied(&self.replica));
+        let is_busy =
+            self.fetching.is_arriving(now) || self.snapshots.is_keeping_fetched() || self.host.is_restoring();
+        self.catch_up_news.advances(position, is_busy, now)
     }
 
     /// Whether a message would add to a backlog that is full, or offers a snapshot that may not come in.

@@ -32,6 +32,8 @@ pub(crate) struct GroupStart<'a, S> {
     pub(crate) config: Config,
     /// Its initial members and state, if it was created at run time.
     pub(crate) foundation: Option<&'a Foundation>,
+    /// Whether it was founded after this server's last disk was lost, so that there is nothing to recover.
+    pub(crate) is_younger_than_disk: bool,
     /// Its durable records, oldest first.
     pub(crate) records: Vec<Record<Payload>>,
     /// Its empty state machine.
@@ -50,7 +52,7 @@ impl<S: StateMachine> GroupStart<'_, S> {
         progress: u64,
         now: LocalTime,
     ) -> Result<Group<S>, GroupError> {
-        let Self { id, config, foundation, mut records, machine } = self;
+        let Self { id, config, foundation, is_younger_than_disk, mut records, machine } = self;
         let founded = foundation.map(|foundation| {
             records.splice(..0, foundation.records(setup.server));
             checkpoint::founded(foundation, &machine)
@@ -96,8 +98,11 @@ impl<S: StateMachine> GroupStart<'_, S> {
         alarms.extend(needs_peer.then(|| format!("group {id}: {LACKS_STATE}")));
         if let Some(record) = begin_recovery(&durable, setup.generation.incarnation()) {
             // No extra sync is needed: the disk itself stores its incarnation, and if this record is lost the next start gets here again.
-            io.journal.append(id, &record);
-            durable.apply(record);
+            let recovered = foundation.filter(|_| is_younger_than_disk).map(|it| it.recovered(setup.server));
+            for record in [record].into_iter().chain(recovered) {
+                io.journal.append(id, &record);
+                durable.apply(record);
+            }
         }
         peers.know_incarnations(&durable.noted);
         let proposals = LocalProposals::new(io.new_rng(), &config);

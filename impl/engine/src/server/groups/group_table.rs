@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 
 use leasehold_transport::Network;
 use litemap::LiteMap;
+use spec::internal::names_own_disk;
 use spec::{Epoch, LocalTime, Record, ServerId, Slot};
 
 use super::directory::{Directory, members};
@@ -33,6 +34,8 @@ pub(crate) struct GroupTable<S> {
     directory: Directory,
     /// The number of groups in the configuration. Those created at run time have the ids from here on.
     configured: usize,
+    /// The groups from this one on were founded after the first group's log had named this server's disk.
+    founded_after_disk: Option<usize>,
     snapshot_policy: SnapshotPolicy,
     /// Total progress of the groups that this server has left, in thousandths of a snapshot interval.
     progress_of_left: u64,
@@ -49,6 +52,7 @@ impl<S: StateMachine> GroupTable<S> {
             hosted: LiteMap::new(),
             remote: LiteMap::new(),
             configured: 0,
+            founded_after_disk: None,
             snapshot_policy: SnapshotPolicy::default(),
             progress_of_left: 0,
             overhead_bytes: 0,
@@ -203,8 +207,22 @@ impl<S: StateMachine> GroupTable<S> {
         all.find(|founded| !founded.is_empty()).unwrap_or_default()
     }
 
+    /// The id that the next founded group will get, if the first group's machine has passed a change that names this server's disk.
+    fn next_founded_after_disk(&self) -> Option<usize> {
+        let Group { replica, host, .. } = self.first().filter(|it| names_own_disk(&it.replica))?;
+        let has_passed = !host.seen().applier.lacks_state() && host.applied(replica) >= replica.epoch().name;
+        Some(self.configured + host.machine().filter(|_| has_passed)?.founded().len())
+    }
+
+    /// Whether the first group has founded this one so late that no lost disk of this server can have taken part in it.
+    pub(crate) fn is_younger_than_disk(&self, id: u16) -> bool {
+        let founded = self.first().and_then(|it| it.host.machine()).map_or(0, |it| it.founded().len());
+        self.founded_after_disk.is_some_and(|first| (first..self.configured + founded).contains(&id.into()))
+    }
+
     /// The next group created by a state machine that this server must start. Those that it passes over become remote.
     pub(crate) fn next_to_start(&mut self, has_records: impl Fn(u16) -> bool) -> Option<(u16, Foundation)> {
+        self.founded_after_disk = self.founded_after_disk.or_else(|| self.next_founded_after_disk());
         for (id, foundation) in (u16::try_from(self.configured).ok()?..).zip(Self::founded(&self.hosted)) {
             let remote = self.remote.get(&id);
             if self.hosted.contains_key(&id) || remote.is_some_and(|group| !group.is_addressed()) {

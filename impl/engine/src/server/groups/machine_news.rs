@@ -3,22 +3,20 @@
 
 use leasehold_transport::Network;
 use spec::internal::handover::Doubt;
-use spec::{LocalTime, ServerId, Span};
+use spec::{LocalTime, ServerId};
 
 use super::group::Group;
-use crate::clock::{Clock, millis};
+use crate::clock::Clock;
 use crate::host::Reply;
 use crate::host::index_query::{INDEX_QUERY, IndexAnswer};
 use crate::peer_message::AddedMessage;
 use crate::server::core::Core;
 use crate::server::peers::endpoint::Endpoint;
+use crate::server::protocol::delays::BELIEVED_FOR;
 use crate::server::protocol::leadership::HUNG_AFTER;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
 use crate::wire::{Answer, Ask, Request, Response};
-
-/// A peer repeats its news at least with each heartbeat, so this allows for some loss.
-const BELIEVED_FOR: Span = millis(1_000);
 
 impl<S: StateMachine> Group<S> {
     pub(crate) fn on_doubt(&mut self, from: ServerId, doubt: Doubt, now: LocalTime) {
@@ -26,8 +24,8 @@ impl<S: StateMachine> Group<S> {
         self.host.digest().on_dispute(from, doubt.slot);
     }
 
-    pub(crate) fn on_slow_read(&mut self, number: u64, now: LocalTime) {
-        self.host.slow_reads.on_notice(number, now + BELIEVED_FOR);
+    pub(crate) fn on_slow_read(&mut self, from: ServerId, number: u64, now: LocalTime) {
+        self.host.slow_reads.on_notice(number, from, now, now + BELIEVED_FOR);
     }
 
     pub(crate) fn tell_members(&self, message: &AddedMessage, endpoint: &mut Endpoint<impl Network>) {

@@ -13,6 +13,7 @@ use super::group_table::GroupTable;
 use super::lag::Chosen;
 use crate::peer_message::PeerMessage;
 use crate::server::peers::endpoint::Endpoint;
+use crate::server::protocol::delays::BELIEVED_FOR;
 use crate::state_machine::StateMachine;
 use crate::status::{CATCHING_UP_AFTER, Standing, Status};
 use crate::telemetry::SILENT_AFTER;
@@ -43,6 +44,8 @@ struct Answers {
     chosen_at_contact: Option<Slot>,
     /// Since when it has heard a quorum, but no leader.
     leaderless_since: Option<LocalTime>,
+    /// Until when the leader's word counts that writes wait for a catch-up.
+    writes_wait_until: Option<LocalTime>,
 }
 
 #[derive(Debug)]
@@ -161,6 +164,24 @@ impl Survey {
                 .groups
                 .get(&group)
                 .is_some_and(|it| it.chosen.is_ahead_of(applied, now - CATCHING_UP_AFTER - self.round_trip))
+    }
+
+    /// Whether this server, having applied that slot, is catching up.
+    pub(crate) fn is_catching_up(&self, group: u16, applied: Slot, now: LocalTime) -> bool {
+        self.groups.get(&group).is_some_and(|it| it.chosen.is_ahead_of(applied, now - self.round_trip))
+    }
+
+    /// A group's leader says that writes wait for a catch-up.
+    pub(crate) fn on_writes_wait(&mut self, group: u16, now: LocalTime) {
+        self.groups
+            .get_mut(&group)
+            .into_iter()
+            .for_each(|it| it.writes_wait_until = Some(now + BELIEVED_FOR));
+    }
+
+    /// The groups whose leader has lately said so.
+    pub(crate) fn where_writes_wait(&self, now: LocalTime) -> impl Iterator<Item = u16> {
+        self.groups.iter().filter(move |(_, it)| Some(now) < it.writes_wait_until).map(|(&group, _)| group)
     }
 
     /// Takes a server's answer to the question of a round.

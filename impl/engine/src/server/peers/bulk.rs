@@ -1,17 +1,20 @@
-//! Feeds snapshots and chosen values to the paths of lagging servers, as fast as those have room. All groups share that room.
+//! Feeds snapshots and chosen values to the paths of lagging servers, as fast as those have room, and tells how that goes. All groups
+//! share that room.
 
 use leasehold_transport::Network;
 use spec::internal::timeouts;
-use spec::{Input, LocalTime, Message, ServerId, ServerSet, Slot, Span};
+use spec::{Input, LocalTime, Message, Phase, Rules, ServerId, ServerSet, Slot, Span};
 
 use super::catch_up::CatchUp;
 use super::peer_table::Peers;
 use crate::clock::Clock;
 use crate::handlers::Call;
+use crate::peer_message::AddedMessage;
 use crate::server::core::Core;
 use crate::server::groups::group::Group;
 use crate::server::protocol::execute::Io;
 use crate::state_machine::StateMachine;
+use crate::status::CATCHING_UP_AFTER;
 use crate::storage::Storage;
 
 /// A server that lags asks at each renewal, so its questions are dropped after so many election timeouts without one.
@@ -62,6 +65,32 @@ pub(crate) fn send(core: &mut Core<impl Clock, impl Storage, impl Network, impl 
             &may_send,
         ) {
             group.snapshots.ask(least, group.replica.applied(), now);
+        }
+    }
+}
+
+/// Tells the peers if this server's catch-up advances, and if the writes of a group that it leads wait for a catch-up. Call it with
+/// each heartbeat.
+pub(crate) fn share_news(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+    let (now, me, servers) = (core.clock.now(), core.setup.server, core.groups.directory().servers());
+    for group in core.groups.hosted_mut() {
+        let (advances, open_for, id) =
+            (group.advances(now), group.catch_up_news.open_for(&group.replica, now), group.id);
+        if advances && core.survey.is_catching_up(id, group.host.applied(&group.replica), now) {
+            group.tell_members(&AddedMessage::CatchUpAdvances, &mut core.io.endpoint);
+        }
+        let epoch = group.replica.epoch();
+        let voting = core.survey.statuses(id, now).filter(|it| it.votes()).map(|it| ServerId(it.server));
+        let (voting, lagging) = (voting.chain([me]).collect(), core.survey.catching_up(id, epoch, None, now));
+        let is_quorum = |servers| group.replica.rules().is_quorum(&epoch.membership, Phase::Two, servers);
+        if open_for.0 >= CATCHING_UP_AFTER.0 + core.survey.round_trip.0
+            && is_quorum(voting)
+            && !is_quorum(voting.without(lagging))
+        {
+            core.survey.on_writes_wait(id, now);
+            for to in servers.iter().filter(|&it| it != me) {
+                core.io.endpoint.send_added(to, id, &AddedMessage::WritesWait);
+            }
         }
     }
 }

@@ -56,7 +56,11 @@ pub(crate) struct Endpoint<N> {
 impl<N: Network> Endpoint<N> {
     pub(crate) fn new(me: ServerId, addresses: &[Option<SocketAddr>], socket: Socket<N>) -> Self {
         let known = (0..).map(ServerId).zip(addresses);
-        let addresses = known.filter_map(|(server, address)| Some((server, (*address)?))).collect();
+        let mut addresses: BTreeMap<_, _> =
+            known.filter_map(|(server, address)| Some((server, (*address)?))).collect();
+        // A server that had this address before is not called.
+        let own = addresses.get(&me).copied();
+        addresses.retain(|&server, address| server >= me || Some(*address) != own);
         Self {
             me,
             addresses,
@@ -165,7 +169,9 @@ impl<N: Network> Endpoint<N> {
                 AddedMessage::LogReport(_)
                 | AddedMessage::SlowSync(_)
                 | AddedMessage::Doubt(_)
-                | AddedMessage::SlowRead(_) => Priority::Urgent,
+                | AddedMessage::SlowRead(_)
+                | AddedMessage::CatchUpAdvances
+                | AddedMessage::WritesWait => Priority::Urgent,
             };
             self.socket.send(address, group, priority, None, &message.body());
         }

@@ -27,9 +27,6 @@ use crate::telemetry::paths::Path;
 use crate::telemetry::{Event, Heartbeat, Heartbeats, PeerReport, Reachability};
 use crate::wire::{Fenced, GROUP, LogExtent};
 
-/// A doubt about a peer's lineage is normal while the first session is being chosen. After so many reports it raises an alarm.
-const DOUBTED_REPORTS_MAX: u8 = 5;
-
 #[derive(Debug, Default)]
 struct Peer {
     /// Decides which of its starts is accepted.
@@ -44,8 +41,6 @@ struct Peer {
     progress: LiteMap<u16, (Slot, LocalTime)>,
     /// Whether an alarm has said that it is of another cluster.
     is_foreign: bool,
-    /// For how many of this server's reports the peer's lineage has been in doubt.
-    doubted_for: u8,
 }
 
 /// Whether the settings of a peer's current generation match this server's.
@@ -96,9 +91,6 @@ impl Peers {
             own_announcement: None,
             announced: BTreeMap::new(),
         };
-        if peers.own.log().has_unknown_writer() {
-            peers.lineage.set_upgraded();
-        }
         peers.set_members(members);
         peers
     }
@@ -152,7 +144,6 @@ impl Peers {
         let Some(peer) = self.peers.get_mut(usize::from(from.0)) else { return false };
         if peer.fence.is_new(generation) {
             peer.settings = Agreement::Unknown; // It may have been reconfigured.
-            self.lineage.on_restart_of(from);
         }
         match peer.fence.hear(generation, now) {
             Ok(()) => true,
@@ -180,23 +171,6 @@ impl Peers {
                  Its messages are ignored. Stop whichever server is left over from the earlier cluster"
             )
         })
-    }
-
-    /// Lets the peers' claims age. Returns an alarm for each peer whose lineage stays in doubt.
-    pub(crate) fn tick_lineage(&mut self) -> Vec<String> {
-        self.lineage.tick();
-        let alarms = (0..).map(ServerId).zip(&mut self.peers).filter_map(|(server, peer)| {
-            let is_doubted = self.lineage.is_foreign(server) && !peer.is_foreign;
-            peer.doubted_for = if is_doubted { peer.doubted_for.saturating_add(1) } else { 0 };
-            (peer.doubted_for == DOUBTED_REPORTS_MAX).then(|| {
-                format!(
-                    "server {server} may be left over from an earlier cluster with the same id: no quorum confirms its lineage, so its \
-                     messages are ignored. If it is left over, stop it. If not, start the servers that are down; or stop this server, \
-                     and copy the file `lineage` from the data directory of server {server} into its own"
-                )
-            })
-        });
-        alarms.collect()
     }
 
     /// The lineage, if it has yet to be stored.
@@ -232,7 +206,7 @@ impl Peers {
 
     /// Handles a peer's log extent. Returns an alarm if this fences the peer off.
     ///
-    /// A peer that is no member gets no reports, so it is told the lineage in return: [`Lineage`] needs claims to be repeated.
+    /// A peer that is no member gets no reports, so it is told the lineage in return: it may have asked before there was one.
     pub(crate) fn on_extent(
         &mut self,
         from: ServerId,

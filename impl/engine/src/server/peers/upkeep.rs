@@ -209,15 +209,10 @@ pub(crate) fn observe(core: &mut Core<impl Clock, impl Storage, impl Network, im
     core.telemetry.note_drops(core.io.endpoint.drops(), now);
 }
 
-/// Shows the groups' logs to the handler of the lineage.
-pub(crate) fn show_logs(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
-    let (Some(Group { replica, .. }), lineage) = (core.groups.first(), &mut core.peers.lineage) else {
-        return;
-    };
-    lineage.on_log(replica.durable());
-    if !lineage.is_settled() {
-        lineage.set_members(core.setup.server, &replica.epoch().membership);
-        core.groups.hosted().for_each(|group| lineage.on_any_log(group.replica.durable()));
+/// Shows the first group's log to the handler of the lineage.
+pub(crate) fn show_log(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+    if let Some(Group { replica, .. }) = core.groups.first() {
+        core.peers.lineage.on_log(replica.durable());
     }
 }
 
@@ -238,7 +233,7 @@ pub(crate) fn seek_lineage(core: &mut Core<impl Clock, impl Storage, impl Networ
 pub(crate) fn store_lineage(
     core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
 ) -> Result<(), StorageError> {
-    show_logs(core);
+    show_log(core);
     let Some(Group { replica, .. }) = core.groups.first() else { return Ok(()) };
     if let Some(lineage) = core.peers.unstored_lineage() {
         match core.io.journal.storage().note_lineage(lineage) {

@@ -15,6 +15,8 @@ use crate::server::peers::endpoint::Endpoint;
 
 /// A peer's word counts until it has missed two heartbeats.
 pub(crate) const HEARD_WITHIN: Span = millis(600);
+/// News that a peer repeats with each heartbeat is believed for so long, which allows for some loss.
+pub(crate) const BELIEVED_FOR: Span = millis(1_000);
 /// Is added to each round trip, which is measured without the time that either process waits for a processor.
 pub(crate) const SCHEDULING: Span = millis(10);
 

@@ -3,8 +3,8 @@
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use leasehold_transport::{self as transport, Network, Peer, Received, decode};
-use spec::internal::MessageBatch;
 use spec::internal::lineage::brings_history;
+use spec::internal::{MessageBatch, change_of_disks};
 use spec::{
     Change, Command, Incarnation, Input, LocalTime, Membership, Message, Refusal, RequestId, ServerId, Slot,
     Span, View,
@@ -230,8 +230,20 @@ impl Dispatch {
                 return core.groups.get_mut(group).into_iter().for_each(|it| it.on_doubt(from, doubt, now));
             }
             Some(AddedMessage::SlowRead(read)) => {
-                return core.groups.get_mut(group).into_iter().for_each(|it| it.on_slow_read(read, now));
+                return core
+                    .groups
+                    .get_mut(group)
+                    .into_iter()
+                    .for_each(|it| it.on_slow_read(from, read, now));
             }
+            Some(AddedMessage::CatchUpAdvances) => {
+                return core
+                    .groups
+                    .get_mut(group)
+                    .into_iter()
+                    .for_each(|it| it.catch_up_news.on_advance(from, now));
+            }
+            Some(AddedMessage::WritesWait) => return core.survey.on_writes_wait(group, now),
             None => (PeerMessage::decode(body), 0),
         };
         let message = match decoded {
@@ -243,8 +255,6 @@ impl Dispatch {
             Ok(PeerMessage::Settings { settings, asks }) => {
                 return alarms.extend(peers.on_settings(from, settings, asks, endpoint));
             }
-            // Fencing comes first: the peer may know that this server's disk was wiped.
-            Ok(_) if peers.lineage.is_foreign(from) => return,
             Ok(PeerMessage::Heartbeat(heartbeat)) => return upkeep::on_heartbeat(core, from, *heartbeat),
             Ok(PeerMessage::Paths(paths)) => return core.mesh.on_told(from, paths, now),
             Ok(_) if !peers.agrees(from, endpoint) => return,
@@ -487,6 +497,9 @@ impl Dispatch {
                     for (id, doubt) in hosted.filter_map(|it| Some((it.id, it.host.doubt()?))) {
                         core.io.endpoint.tell_client(address, id, &AddedMessage::Doubt(doubt));
                     }
+                    for id in core.survey.where_writes_wait(now).filter(|_| group == GROUP) {
+                        core.io.endpoint.tell_client(address, id, &AddedMessage::WritesWait);
+                    }
                     let mut paths = core.reporter().paths();
                     paths
                         .transfers
@@ -589,12 +602,6 @@ fn is_current_peer(
         return false;
     }
     core.alarms.extend(core.peers.on_claims(id, received));
-    if core.peers.lineage.offer(id).is_some() {
-        // The votes of this step count too.
-        core.end_batches();
-        core.deliver_to_self();
-        upkeep::show_logs(core);
-    }
     !core.peers.lineage.is_apart(id) && core.peers.hears(id, generation, now, &mut core.io.endpoint)
 }
 
@@ -665,6 +672,18 @@ pub(crate) fn change_members(
     let change = roster.check(change)?;
     core.submit(group, Command::Change(Box::new(change)));
     Ok(())
+}
+
+/// Proposes the change that names the members' new disks, if one is due. While it is refused, each step tries again.
+pub(crate) fn name_new_disks(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    group: u16,
+) {
+    let due = core.groups.get(group).and_then(|it| change_of_disks(&core.io.rules, &it.replica));
+    if let Some(change) = due {
+        let nonce = core.io.rng().next_u64();
+        let _ = change_members(core, group, Change { nonce, ..change });
+    }
 }
 
 /// The settings that all servers share, with the first group's current membership.

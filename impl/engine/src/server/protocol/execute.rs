@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use spec::internal::apply::Trust;
-use spec::internal::assertions::{self, Violation};
+use spec::internal::assertions::Violation;
 use spec::internal::{MessageBatch, SendBatch};
 use spec::{
     Command, Effect, Effects, Input, LocalTime, Message, Record, ServerId, ServerSet, Slot, Span, Timer, When,
@@ -63,21 +63,19 @@ impl<D: Storage, N: Network> Io<D, N> {
 
     /// The one way into a group's handlers: calls them at `now`, and executes their effects.
     pub(crate) fn handle<S: StateMachine>(&mut self, group: &mut Group<S>, call: Call, now: LocalTime) {
-        let violation =
-            if let Call::Input(input) = &call { assertions::before(&group.replica, input) } else { None };
-        if !self.holds(group.id, violation) {
+        if self.violation.is_some() {
             return;
         }
         // Keep time monotonic: a batch shares one timestamp, but another input may have been given a later one meanwhile.
         let now = now.max(group.now);
         group.now = now;
         self.record(group.id, &call, now);
-        let (promised, mut effects) = (group.replica.durable().promised, std::mem::take(&mut self.effects));
+        let mut effects = std::mem::take(&mut self.effects);
         let (listed, send) =
-            handlers::call(self.rules, &mut group.replica, call, now, &mut effects, &mut self.votes);
-        if !self.holds(group.id, assertions::after(&group.replica, promised)) {
-            return;
-        }
+            match handlers::call(self.rules, &mut group.replica, call, now, &mut effects, &mut self.votes) {
+                Ok(called) => called,
+                Err(violation) => return self.violation = Some((group.id, violation)),
+            };
         self.execute(listed, group, now);
         self.effects = effects;
         let Some(SendBatch { to, run, when }) = send else { return };
@@ -105,15 +103,7 @@ impl<D: Storage, N: Network> Io<D, N> {
         }
     }
 
-    /// Notes a violation, if there is one. Returns whether there has been none so far.
-    fn holds(&mut self, group: u16, violation: Option<Violation>) -> bool {
-        if let Some(violation) = violation {
-            self.violation.get_or_insert((group, violation));
-        }
-        self.violation.is_none()
-    }
-
-    /// Fails if there has been one.
+    /// Fails if an assertion has.
     pub(crate) fn check_assertions(&self) -> Result<(), Reason> {
         let Some((group, violation)) = self.violation else { return Ok(()) };
         let what = match violation {
@@ -124,6 +114,13 @@ impl<D: Storage, N: Network> Io<D, N> {
             Violation::AppliedPastGap(slot, last) => {
                 format!("slot {slot} was to be applied, but the log has a gap after slot {last}")
             }
+            Violation::NotChosen(slot) => {
+                format!("slot {slot} was to be committed without the votes of a quorum of its epoch")
+            }
+            Violation::LeadsEndedEpoch(view) => {
+                format!("this server leads view {view}, whose epoch has ended")
+            }
+            Violation::StaleRead => "a read was to be served that might have missed an update".into(),
         };
         Err(Reason::Invariant(format!("group {group}: {what}")))
     }

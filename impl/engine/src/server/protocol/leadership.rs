@@ -17,7 +17,7 @@ use crate::wire::Answer;
 const HOME_AFTER: Span = millis(5_000);
 
 /// How long calls may wait for a leader's state machine: half the fault budget.
-pub(crate) const HUNG_AFTER: Span = millis(1_000);
+pub const HUNG_AFTER: Span = millis(1_000);
 
 /// Spreads leadership over the servers. Each group has a home server, determined by its id. Any other leader hands over once the
 /// home server has been back for a while and has almost caught up.

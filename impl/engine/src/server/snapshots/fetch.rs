@@ -82,6 +82,11 @@ impl Fetch {
         self.0.as_ref().is_some_and(|fetching| fetching.edition.is_some())
     }
 
+    /// Whether pieces arrive, or wait for the disk.
+    pub(crate) fn is_arriving(&self, now: LocalTime) -> bool {
+        self.0.as_ref().is_some_and(|it| it.has_answered && (it.is_backed_up() || !it.is_silent(now)))
+    }
+
     /// The snapshot that is arriving, until the first of its bytes are handed over.
     pub(crate) fn announced(&self) -> Option<Edition> {
         self.0.as_ref().filter(|fetching| fetching.handed_over == 0)?.edition

@@ -83,6 +83,16 @@ impl Sending {
         self.slot().or(opening)
     }
 
+    /// The servers that have lately asked for a snapshot.
+    pub(crate) fn receivers(&self) -> impl Iterator<Item = ServerId> {
+        self.receivers.keys().copied()
+    }
+
+    /// Whether a snapshot's checksum is being verified for them.
+    pub(crate) fn is_checking(&self) -> bool {
+        self.checking.is_some()
+    }
+
     /// The last slot of the snapshot that is open.
     pub(crate) fn slot(&self) -> Option<Slot> {
         self.current.as_ref().map(|body| body.edition().slot)

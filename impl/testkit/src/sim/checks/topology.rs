@@ -103,8 +103,11 @@ impl Topology {
             else {
                 continue;
             };
-            *known = (*slot, membership.clone());
-            if group < self.initial_groups || *slot > Slot(1) {
+            let (_, before) = std::mem::replace(known, (*slot, membership.clone()));
+            // A leader names a new disk by itself, with no command.
+            let names_disks = before.incarnations != membership.incarnations
+                && *membership == Membership { incarnations: membership.incarnations.clone(), ..before };
+            if !names_disks && (group < self.initial_groups || *slot > Slot(1)) {
                 let (all, voters) = (name(members(membership)), membership.voters);
                 self.changes
                     .push(format!("the members of group {group} became {all}, and the voters {voters:?}"));

@@ -125,7 +125,7 @@ fn neither_salvage_nor_recover_forgets_a_dispute() {
 
 #[needs::long]
 #[test]
-fn a_slow_read_of_a_client_runs_at_one_server_while_the_others_go_on() {
+fn a_slow_read_of_a_client_runs_at_one_server_or_two_executors_while_the_others_go_on() {
     for groups in [1, 2] {
         let mut all = Counters::two_of_three(groups, None, RARELY);
         all.start(2);
@@ -136,11 +136,29 @@ fn a_slow_read_of_a_client_runs_at_one_server_while_the_others_go_on() {
             1 => client.read("count").wait().unwrap(),
             _ => merged::Client::over(&client).unwrap().read("count").wait().unwrap(),
         });
-        let busy = wait_for("a query", || (0..3).find(|id| all.knobs[id].calls("query") > 0));
-        all.nodes[&((busy + 1) % 3)].read("").wait().unwrap();
-        std::thread::sleep(std::time::Duration::from_secs(1)); // The client asks all servers meanwhile.
-        let queries: u64 = all.knobs.values().map(|it| it.calls("query")).sum();
+        let queries = || all.knobs.values().map(|it| it.calls("query")).sum::<u64>();
+        wait_until("the queries have begun", || queries() >= groups.into());
+        let free = (0..3).find(|id| all.knobs[id].calls("query") == 0).expect("a server is free");
+        all.nodes[&free].read("").wait().unwrap();
+        std::thread::sleep(std::time::Duration::from_millis(1_500)); // The client asks all servers meanwhile.
+        let queries = queries();
         all.knobs.values().for_each(|it| it.hang_in(""));
-        assert_eq!((queries, read.join().unwrap()), (1, b"3 by 0".into()));
+        assert_eq!((queries, read.join().unwrap()), (groups.into(), b"3 by 0".into()));
     }
+}
+
+#[needs::long]
+#[test]
+fn a_read_that_hangs_at_one_executor_is_answered_by_another() {
+    let mut all = Counters::two_of_three(2, None, RARELY);
+    all.start(2);
+    (0..3).for_each(|id| all.add(id, 1));
+    all.knobs.values().for_each(|it| it.hang_in("query"));
+    let client = merged::Client::over(&all.cluster.client().with_timeout(TIMEOUT)).unwrap();
+    let read = std::thread::spawn(move || client.read("count").wait());
+    let hung = wait_for("a query", || (0..3).find(|id| all.knobs[id].calls("query") > 0));
+    all.knobs.iter().filter(|(id, _)| **id != hung).for_each(|(_, it)| it.hang_in(""));
+    let answer = read.join().unwrap();
+    all.knobs[&hung].hang_in("");
+    assert_eq!(answer.unwrap(), b"3 by 0");
 }

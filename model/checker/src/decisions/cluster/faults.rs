@@ -55,7 +55,7 @@ impl Cluster {
                 self.strike(fault, server);
             }
             if self.around.cut.is_some_and(|(_, until)| self.around.now < until + TERM) {
-                self.around.oracle.executes_slow_read = None;
+                self.around.oracle.execute_slow_read.clear();
             }
             self.tick();
             self.salvage(server);
@@ -203,7 +203,7 @@ impl Cluster {
     }
 
     fn demand_reads(&mut self) {
-        if self.do_reads_return() || self.copy_lineage() && self.do_reads_return() {
+        if self.do_reads_return() {
             return;
         }
         self.clients.are_idle = true;

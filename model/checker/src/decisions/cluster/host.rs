@@ -6,7 +6,7 @@ use litemap::LiteMap;
 use spec::internal::apply::{Answer, Applier, MachineInfo, RestorePlan, Step, StoredTrust};
 use spec::internal::copies::{Claim, Copies, Range};
 use spec::internal::slow_reads::SlowReads;
-use spec::{LocalTime, Replica, ServerId, Slot, Span};
+use spec::{LocalTime, Replica, ServerId, ServerSet, Slot, Span};
 
 use super::hashes::Hashes;
 use super::machine::{Image, MARKER, Machine};
@@ -26,6 +26,7 @@ pub(super) struct Host {
     pub(super) applier: Applier,
     pub(super) copies: Copies,
     pub(super) slow_reads: SlowReads,
+    pub(super) executors: ServerSet,
     pub(super) hashes: Hashes,
     is_compared: bool,
     tasks: VecDeque<Task>,
@@ -68,6 +69,7 @@ impl Host {
             applier,
             copies,
             slow_reads: SlowReads::default(),
+            executors: ServerSet::EMPTY,
             hashes: Hashes::new(setting.is_merged),
             is_compared: true,
             tasks: restore.into_iter().collect(),
@@ -118,7 +120,7 @@ impl Host {
         }
         self.waits_since = None;
         if std::mem::take(&mut self.has_slow_read) {
-            around.oracle.executes_slow_read.take_if(|it| it.0 == me);
+            around.oracle.execute_slow_read.retain(|it| it.0 != me);
             if self.reads.remove(&SLOW_READ).is_some() && self.applier.is_trusted() {
                 around.oracle.on_answer(me, SLOW_READ, machine.state);
             }
@@ -217,13 +219,17 @@ impl Host {
 
     fn serve(&mut self, machine: &Machine, around: &mut Surroundings) {
         let waiting = self.reads.len();
-        self.reads.retain(|&read, _| !self.slow_reads.is_elsewhere(read));
+        let mut of_peers = self.slow_reads.clone();
+        if around.setting.is_merged {
+            of_peers.admit_overdue(self.sender.server, self.executors, Span(4 * TERM), LocalTime(around.now));
+        }
+        self.reads.retain(|&read, _| !of_peers.is_elsewhere(read));
         around.oracle.reached.extend((self.reads.len() < waiting).then_some(TURNS_AWAY));
         self.slow_reads.expire(LocalTime(around.now));
         while let Some((&read, _)) = self.reads.iter().rfind(|(_, index)| self.applier.may_read(**index)) {
             if read == SLOW_READ {
                 (self.has_slow_read, self.busy_until) = (true, around.now + 6 * TERM);
-                return around.oracle.on_slow_read(self.sender.server, around.now);
+                return around.oracle.on_slow_read(self.sender.server, around.now, around.setting.is_merged);
             }
             self.reads.remove(&read);
             around.oracle.on_answer(self.sender.server, read, machine.state);

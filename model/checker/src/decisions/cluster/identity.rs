@@ -3,18 +3,18 @@
 use std::mem;
 
 use spec::internal::lineage;
-use spec::{Command, Input, Message, Record, ServerId, SessionId, Slot, Update};
+use spec::{Command, Input, Record, ServerId, SessionId, Slot, Update};
 
 use super::disk::{Disk, backup};
 use super::faults::Fault;
 use super::machine::Image;
 use super::packet::{Packet, Sender};
-use super::provenance::{EMPTY_IGNORES, OUTGROWN_HALTS, VOTER_IGNORES, values};
+use super::provenance::{LEFTOVER_IGNORED, OUTGROWN_HALTS};
 use super::server::{Process, Server};
 use super::surroundings::Surroundings;
 use super::{
-    Cluster, DOUBTED_PEER_HEARD, EXTENT_IGNORED, LINEAGE_IS_CHECKSUM, PARTNER_DOUBTED, REPORT_EVERY,
-    SNAPSHOT_WITHOUT_LINEAGE, STARTS_FORGOTTEN, TERM, sample,
+    Cluster, EXTENT_IGNORED, LINEAGE_IS_CHECKSUM, PARTNER_DOUBTED, REPORT_EVERY, SNAPSHOT_WITHOUT_LINEAGE,
+    STARTS_FORGOTTEN, TERM, sample,
 };
 use crate::decisions::world::Decision;
 
@@ -29,13 +29,22 @@ pub(in crate::decisions) const FENCING: Decision = Decision {
 pub(in crate::decisions) const LINEAGE: Decision = Decision {
     name: "lineage",
     handler: "integrity/lineage.rs",
-    claim: "a cluster gets one lineage, and a server with values takes none of a leftover server",
-    mistakes: &[LINEAGE_IS_CHECKSUM, SNAPSHOT_WITHOUT_LINEAGE, DOUBTED_PEER_HEARD, PARTNER_DOUBTED],
-    explore: |task| sample(task, 3_000, &[EMPTY_IGNORES, VOTER_IGNORES], Cluster::run_anew),
+    claim: "a cluster gets one lineage, and a server that has it takes nothing of a leftover server",
+    mistakes: &[LINEAGE_IS_CHECKSUM, SNAPSHOT_WITHOUT_LINEAGE, PARTNER_DOUBTED],
+    explore: |task| sample(task, 3_000, &[LEFTOVER_IGNORED], Cluster::run_anew),
 };
 
+/// How many of a server's records add to its values, or commit some.
 fn values_of(server: &Server) -> usize {
-    values(&server.disk, server.process.as_ref().map_or(&[], |it| &it.unsynced))
+    let records = server.disk.records.iter().chain(server.process.iter().flat_map(|it| &it.unsynced));
+    records
+        .filter(|it| {
+            matches!(
+                it,
+                Record::Vote { .. } | Record::Learnt { .. } | Record::Committed(_) | Record::Snapshot(_)
+            )
+        })
+        .count()
 }
 
 /// Rolled-back disks.
@@ -233,19 +242,15 @@ impl Cluster {
         let Some(leftover) =
             self.leftovers.iter().find(|it| it.id == from.server && server.process.is_some())
         else {
-            if matches!(packet, Packet::Greeting(_)) {
-                around.provenance.on_greeted(to, from.server, around.now);
-            }
-            return self.deliver_among_the_new(from, to, packet);
+            return server.receive(from, packet, around);
         };
         let (before, lineage) = (values_of(server), server.disk.lineage);
-        let is_exposed = around.provenance.is_exposed(
-            to,
-            &server.disk,
-            before,
-            (around.setting.servers, around.now),
-            &mut around.oracle,
-        );
+        // Until the first session, a restored cluster's lineage has all bits of its upper half set, and a checksum in the lower.
+        let halves = |lineage: u64| (lineage >> 32, lineage << 32);
+        let is_exposed = lineage.map(halves).is_none_or(|(upper, lower)| {
+            upper == u64::from(u32::MAX) && leftover.disk.lineage.is_some_and(|it| halves(it).1 == lower)
+        });
+        around.oracle.reached.extend((!is_exposed).then_some(LEFTOVER_IGNORED));
         server.receive(from, packet, around);
         let takes_lineage = lineage != server.disk.lineage && server.disk.lineage == leftover.disk.lineage;
         if values_of(server) > before || takes_lineage {
@@ -255,23 +260,7 @@ impl Cluster {
         }
     }
 
-    /// Hands over a packet of the new cluster, and sees whether its receiver becomes the sender's partner.
-    fn deliver_among_the_new(&mut self, from: Sender, to: ServerId, packet: Packet) {
-        let theirs = self.servers[usize::from(from.server.0)].disk.lineage;
-        let (server, around) = (&mut self.servers[usize::from(to.0)], &mut self.around);
-        let is_proposal = matches!(packet, Packet::Protocol(Message::Propose { .. }));
-        let pair = server.process.as_ref().map(|it| (it.sender, from)).filter(|pair| {
-            is_proposal
-                && from.server != to
-                && server.disk.lineage == theirs
-                && !around.provenance.partners.contains(pair)
-        });
-        let before = pair.map(|_| values_of(server));
-        server.receive(from, packet, around);
-        around.provenance.partners.extend(pair.filter(|_| Some(values_of(server)) > before));
-    }
-
-    /// Of the first `new` servers, one may die for good. The operator may then have to copy a lineage.
+    /// Of the first `new` servers, one may die for good.
     fn demand_lineage(&mut self, new: usize) {
         let dies =
             new > self.servers.len() / 2 + 1 && self.around.random.one_in(2) && !self.is_any_recovering();
@@ -280,46 +269,11 @@ impl Cluster {
             self.servers[1].stop(&mut self.around);
             self.servers[1].start_at = i64::MAX;
         }
-        let mut lack = self.await_lineage();
-        if lack.is_some() && self.copy_lineage() {
-            lack = self.await_lineage();
-        }
-        lack.into_iter().for_each(|fault| self.around.oracle.fail(fault));
-    }
-
-    /// The operator's remedy for a server that has values, and doubts a lineage which only a dead server could confirm. Returns
-    /// whether any server has needed it.
-    pub(super) fn copy_lineage(&mut self) -> bool {
-        let dead = self.servers.iter().filter(|it| it.start_at == i64::MAX).count() - self.leftovers.len();
-        let lineage =
-            self.servers.iter().filter(|it| it.start_at < i64::MAX).filter_map(|it| it.disk.lineage).min();
-        let running = self.running();
-        let mut partners = self.around.provenance.partners.clone();
-        partners.retain(|(_, partner)| self.servers.len() == 3 && running.contains(partner));
-        let asks = |it: &Process| {
-            dead > 0
-                && it.peers.has_doubts()
-                && it.replica.history().last() > Slot::NONE
-                && partners.iter().all(|&(voter, _)| voter != it.sender)
-        };
-        let mut has_copied = false;
-        for server in self.servers.iter_mut().filter(|it| it.process.as_ref().is_some_and(asks)) {
-            self.around
-                .oracle
-                .tell(format!("the operator copies the file `lineage` to server {}", server.id));
-            server.stop(&mut self.around);
-            (server.disk.lineage, has_copied) = (lineage, true);
-        }
-        has_copied
-    }
-
-    /// Returns what is still wrong after a long time.
-    fn await_lineage(&mut self) -> Option<&'static str> {
         let end = self.around.now + 40 * TERM;
         while self.around.now < end && !self.around.oracle.is_history_void && self.lack().is_some() {
             self.tick();
         }
-        self.lack()
+        self.lack().into_iter().for_each(|fault| self.around.oracle.fail(fault));
     }
 
     fn lack(&self) -> Option<&'static str> {

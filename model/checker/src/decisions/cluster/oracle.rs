@@ -5,7 +5,7 @@
 //! - A mistake is *masked* if its result is never compared, while later results are and agree. A state up to there passes for right.
 //! - A copy that has restored a peer's snapshot may only repeat that peer, and a database without `recall` loses its results
 //!   at a restart. Neither need be a witness, and the operator must decide unless two or more witnesses outnumber the wrong copies.
-//! - Two servers may begin one read before either can have heard of the other.
+//! - Two servers may begin one read before either can have heard of the other. Behind several leaders, one more may try after a second.
 
 use std::collections::BTreeSet;
 
@@ -20,8 +20,10 @@ const SPREADS: &str = "a wrong state spreads unnoticed";
 const RESTARTS: &str = "a copy restarts after it has differed";
 const REFUSES: &str = "a foreign database is refused";
 pub(super) const RESOLVES: &str = "the operator ends a dispute";
+const REPEATS_READ: &str = "a second executor begins an overdue read";
 pub(super) const TURNS_AWAY: &str = "a slow read reaches a second server";
-pub(super) const PROBES: [&str; 6] = [WRONG_HALTS, SPREADS, RESTARTS, REFUSES, RESOLVES, TURNS_AWAY];
+pub(super) const PROBES: [&str; 7] =
+    [REPEATS_READ, WRONG_HALTS, SPREADS, RESTARTS, REFUSES, RESOLVES, TURNS_AWAY];
 
 #[derive(Default)]
 pub(super) struct Oracle {
@@ -40,7 +42,7 @@ pub(super) struct Oracle {
     pub(super) no_witnesses: ServerSet,
     seconded: ServerSet,
     /// The server that executes the slow read and since when, as long as its peers can hear it.
-    pub(super) executes_slow_read: Option<(ServerId, i64)>,
+    pub(super) execute_slow_read: Vec<(ServerId, i64)>,
     /// A disk was rolled back, or an earlier cluster has taken over. There may be two histories, so only records are judged.
     pub(super) is_history_void: bool,
     steps: Vec<String>,
@@ -172,11 +174,16 @@ impl Oracle {
         }
     }
 
-    pub(super) fn on_slow_read(&mut self, server: ServerId, now: i64) {
+    /// Behind several leaders, a second server may begin the read after a second. Two that begin at once cannot know better.
+    pub(super) fn on_slow_read(&mut self, server: ServerId, now: i64, is_merged: bool) {
         self.tell(format!("server {server} begins to execute the slow read"));
-        if self.executes_slow_read.replace((server, now)).is_some_and(|(_, since)| now > since + TERM / 4) {
-            self.fail("one read blocks two state machines");
+        let ages = self.execute_slow_read.iter().map(|(_, since)| now - since).filter(|&age| age > TERM / 4);
+        match ages.collect::<Vec<_>>()[..] {
+            [] => {}
+            [age] if is_merged && age >= 4 * TERM => _ = self.reached.insert(REPEATS_READ),
+            _ => self.fail("one read blocks too many state machines"),
         }
+        self.execute_slow_read.push((server, now));
     }
 
     /// A state machine's database is overwritten by a snapshot.

@@ -2,15 +2,14 @@
 
 use spec::internal::fencing::{Expectation, Fence, Fenced, Generation, LogExtent, OwnLog, concerns};
 use spec::internal::lineage::{Lineage, brings_history};
-use spec::{LocalTime, Replica, ServerId, ServerSet};
+use spec::{LocalTime, Replica, ServerId, ServerSet, Slot};
 
 use super::disk::Disk;
 use super::packet::{Greeting, Packet, Sender};
 use super::provenance::Halt;
 use super::surroundings::Surroundings;
 use super::{
-    DOUBTED_PEER_HEARD, EXTENT_IGNORED, PARTNER_DOUBTED, REPORT_EVERY, SNAPSHOT_WITHOUT_LINEAGE,
-    STARTS_FORGOTTEN, TERM,
+    EXTENT_IGNORED, PARTNER_DOUBTED, REPORT_EVERY, SNAPSHOT_WITHOUT_LINEAGE, STARTS_FORGOTTEN, TERM,
 };
 
 /// As with the default lease.
@@ -23,6 +22,8 @@ pub(super) struct Peers {
     /// Those whose present start has greeted this one.
     greeted: ServerSet,
     lineage: Lineage,
+    /// For [`PARTNER_DOUBTED`].
+    has_voted: bool,
     report_at: i64,
     pub(super) halt: Option<Halt>,
 }
@@ -45,6 +46,7 @@ impl Peers {
             fences: vec![Fence::default(); around.setting.servers.into()],
             greeted: ServerSet::EMPTY,
             lineage: Lineage::new(disk.lineage),
+            has_voted: false,
             report_at: around.now + REPORT_EVERY,
             halt: None,
         };
@@ -76,7 +78,6 @@ impl Peers {
                 (around.now + REPORT_EVERY, disk.records.len() as u64);
             around.provenance.on_synced(self.me, disk);
             self.greet_all(false, around);
-            self.lineage.tick();
         }
     }
 
@@ -86,17 +87,12 @@ impl Peers {
         disk: &mut Disk,
         around: &mut Surroundings,
     ) {
-        self.lineage.set_members(self.me.server, &replica.epoch().membership);
+        self.has_voted = replica.history().last() > Slot::NONE;
         self.lineage.on_log(replica.durable());
         if let Some(own) = self.lineage.own().filter(|&own| disk.lineage.replace(own) != Some(own)) {
             around.oracle.tell(format!("server {} stores the lineage {own:x}", self.me.server));
             self.greet_all(true, around);
         }
-    }
-
-    /// Whether the server would raise the alarm that a peer may be left over.
-    pub(super) fn has_doubts(&self) -> bool {
-        self.greeted.iter().any(|peer| self.lineage.is_foreign(peer) && !self.lineage.is_apart(peer))
     }
 
     /// Whether the rest of the server gets a packet.
@@ -107,6 +103,11 @@ impl Peers {
         }
         if let Packet::Greeting(greeting) = packet {
             self.lineage.on_claim(peer, greeting.lineage);
+            let is_doubted = self.has_voted && self.lineage.own().is_none() && greeting.lineage.is_some();
+            if is_doubted && around.variant.is(PARTNER_DOUBTED) {
+                self.greeted.remove(peer);
+                return false;
+            }
         }
         if self.halt.is_some() || self.lineage.is_apart(peer) {
             return false;
@@ -115,15 +116,11 @@ impl Peers {
         if fence.is_new(generation) {
             self.greeted.remove(peer);
         }
-        if fence.is_new(generation) || around.variant.is(PARTNER_DOUBTED) {
-            self.lineage.on_restart_of(peer);
-        }
         match (fence.hear(generation, LocalTime(around.now * NANOSECONDS_PER_TICK)), packet) {
             (Err(Some(fenced)), _) => around.send(self.me, peer, Packet::Fenced(fenced)),
             (Err(None), _) => {}
             (_, Packet::Greeting(greeting)) => self.on_greeting(from, greeting, around),
             (_, &Packet::Fenced(fenced)) => self.on_fenced(fenced),
-            _ if self.lineage.is_foreign(peer) && !around.variant.is(DOUBTED_PEER_HEARD) => {}
             _ if !self.greeted.contains(peer) || fence.incarnation().is_none() => {
                 self.greet(peer, true, around);
             }

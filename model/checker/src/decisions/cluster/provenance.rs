@@ -2,24 +2,20 @@
 //!
 //! It does not demand what no server can know:
 //! - A copy of a disk that was started as often as the original shows only in its report.
-//! - A server without values believes a leftover server, unless it hears a majority of new ones. So does a recovered server.
-//! - A server with values doubts a lineage that only a dead server could confirm, unless its partner among three servers has it.
-//! - A restored server has no values if a snapshot covers all its slots, and those have changed nothing.
+//! - A server whose disk has no lineage, or only that of a backup which a leftover server shares, believes that server.
 
 use std::collections::BTreeSet;
 
 use litemap::LiteMap;
-use spec::{Incarnation, Record, ServerId, ServerSet};
+use spec::{Incarnation, ServerId, ServerSet};
 
-use super::REPORT_EVERY;
-use super::disk::{Disk, backup};
+use super::disk::Disk;
 use super::oracle::Oracle;
 use super::packet::Sender;
 
 pub(super) const OUTGROWN_HALTS: &str =
     "a rolled-back server halts although its log has outgrown the lost one";
-pub(super) const EMPTY_IGNORES: &str = "a leftover server reaches an empty one that hears a majority";
-pub(super) const VOTER_IGNORES: &str = "a leftover server reaches one that has voted and has no lineage";
+pub(super) const LEFTOVER_IGNORED: &str = "a leftover server reaches one that has a lineage";
 
 #[derive(Clone, Copy)]
 pub(super) enum Halt {
@@ -35,12 +31,8 @@ pub(super) struct Provenance {
     logs: LiteMap<(ServerId, u64), (Sender, Vec<u64>, usize)>,
     /// By running peer, server and disk: the serials of the records that the peer was told of.
     told: LiteMap<(ServerId, ServerId, Incarnation), BTreeSet<u64>>,
-    /// When a running server was last greeted by a new one.
-    greeted_at: LiteMap<(ServerId, ServerId), i64>,
     /// Who has taken a packet of whom.
     pub(super) heard: BTreeSet<(ServerId, ServerId)>,
-    /// Starts that have voted, each with the start that proposed the value, while both disks had the same lineage or none.
-    pub(super) partners: Vec<(Sender, Sender)>,
     pub(super) rolled_back: ServerSet,
     pub(super) left_over: ServerSet,
     pub(super) stopped_as_foreign: ServerSet,
@@ -49,7 +41,6 @@ pub(super) struct Provenance {
 impl Provenance {
     pub(super) fn on_start(&mut self, start: Sender, disk: &mut Disk) {
         self.told.retain(|&(peer, ..), _| peer != start.server);
-        self.greeted_at.retain(|&(server, _), _| server != start.server);
         self.on_synced(start, disk);
     }
 
@@ -127,49 +118,4 @@ impl Provenance {
             }
         }
     }
-
-    pub(super) fn on_greeted(&mut self, server: ServerId, by: ServerId, now: i64) {
-        self.greeted_at.insert((server, by), now);
-    }
-
-    /// Whether a new server with that disk and so many `values` cannot know better, as a leftover server's packet reaches it.
-    pub(super) fn is_exposed(
-        &self,
-        server: ServerId,
-        disk: &Disk,
-        values: usize,
-        (servers, now): (u8, i64),
-        oracle: &mut Oracle,
-    ) -> bool {
-        let heard = self
-            .greeted_at
-            .iter()
-            .filter(|&(&(it, _), &at)| it == server && now - at <= REPORT_EVERY)
-            .count();
-        let is_exposed = disk.incarnation > 0 || values == 0 && heard < usize::from(servers / 2);
-        if !is_exposed && disk.lineage.is_none() {
-            oracle.reached.insert(if values == 0 { EMPTY_IGNORES } else { VOTER_IGNORES });
-        }
-        is_exposed
-    }
-}
-
-/// How many of a server's records add to its values or commit some, and are not covered by a snapshot of the backup's very state.
-pub(super) fn values(disk: &Disk, unsynced: &[Record<u8>]) -> usize {
-    let records = || disk.records.iter().chain(unsynced);
-    let unchanged = records().filter_map(|record| match (record, disk.records.first()?) {
-        (Record::Snapshot(it), Record::Snapshot(first)) if *first == backup() => {
-            (it.sessions == first.sessions).then_some(it.slot)
-        }
-        _ => None,
-    });
-    let unchanged = unchanged.max().unwrap_or_default();
-    let is_value = |record: &&Record<u8>| match record {
-        Record::Vote { slot, .. } | Record::Learnt { slot, .. } | Record::Committed(slot) => {
-            *slot > unchanged
-        }
-        Record::Snapshot(it) => it.slot > unchanged,
-        _ => false,
-    };
-    records().filter(is_value).count()
 }

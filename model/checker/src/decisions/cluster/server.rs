@@ -114,7 +114,7 @@ impl Server {
     pub(super) fn stop(&mut self, around: &mut Surroundings) {
         (self.process, self.crashes_in) = (None, None);
         self.start_at = around.now + around.random.pick(&[3, 3, TERM, 4 * TERM, 12 * TERM]);
-        around.oracle.executes_slow_read.take_if(|it| it.0 == self.id);
+        around.oracle.execute_slow_read.retain(|it| it.0 != self.id);
         if !around.setting.has_database {
             self.machine = Machine::default();
         }
@@ -166,7 +166,12 @@ impl Server {
             }
             Packet::Hash(range, claim) => process.host.on_claim(peer, range, claim),
             Packet::SlowRead(read) => {
-                process.host.slow_reads.on_notice(read, LocalTime(around.now + 2 * TERM));
+                process.host.slow_reads.on_notice(
+                    read,
+                    peer,
+                    LocalTime(around.now),
+                    LocalTime(around.now + 2 * TERM),
+                );
             }
             Packet::SnapshotAsk(least) => process.send_snapshot(peer, least, &self.disk, around),
             Packet::Snapshot(image) => {
@@ -189,6 +194,8 @@ impl Server {
             process.timers.remove(&timer);
             process.give(Input::Timeout(timer), around);
         }
+        let heard = process.fit.iter().filter(|(_, it)| around.now - it.1 < 2 * TERM).map(|(&peer, _)| peer);
+        process.host.executors = heard.chain([self.id]).collect();
         process.host.work(&mut self.machine, around);
         // The database is now ahead of the log and of the file `trust`.
         self.survives(around);

@@ -237,11 +237,14 @@ impl Cluster {
             .collect()
     }
 
+    fn behind(&self, me: ServerId) -> ServerSet {
+        self.in_touch(me).iter().filter(|&it| it != me).take(self.setting.is_one_behind.into()).collect()
+    }
+
     fn skipped(&self, me: ServerId) -> ServerSet {
-        let behind = self.in_touch(me).iter().filter(|&it| it != me).take(self.setting.is_one_behind.into());
         let up = if self.reported.who_votes { self.in_touch(me) } else { SERVERS.into_iter().collect() };
         let sync = |it| if self.reported.hung_voters { self.sync(it) } else { Span::ZERO };
-        timeouts::skipped(&self.servers[usize::from(me.0)].replica, behind.collect(), up, sync)
+        timeouts::skipped(&self.servers[usize::from(me.0)].replica, self.behind(me), up, sync)
     }
 
     /// See [`Reachable::sync`].
@@ -277,6 +280,7 @@ impl Cluster {
             reachable: reachable.collect(),
             finished_sync: if reported.finished_syncs { last_sync } else { self.sync(me) },
             skipped: if reported.skipped { self.skipped(me) } else { ServerSet::EMPTY },
+            catching_up: self.behind(me),
             forwarded: self.servers[usize::from(me.0)].forwarded,
             report_age_max: REPORT_AGE_MAX,
             proposal_arrives_at: in_touch.intersection(proposals.map(|it| it.0).collect()),

@@ -1,5 +1,6 @@
 //! The faults of a long run, and what an operator does in it. Each run has its own odds for each kind.
 
+use spec::internal::change_of_disks;
 use spec::{Change, Command, Input, Membership, ServerId, ServerSet};
 
 use crate::sampled::cluster::Cluster;
@@ -98,6 +99,22 @@ impl Faults {
                 }
             };
             cluster.schedule(at, server, event);
+        }
+    }
+}
+
+/// One turn of the changes that leaders submit by themselves. They wait a while, as for a quorum to catch up.
+pub(super) fn name_new_disks(cluster: &mut Cluster<'_>) {
+    for server in cluster.setting.servers() {
+        let replica = cluster.replica(server);
+        if let Some(change) = change_of_disks(replica.rules(), replica).filter(|_| cluster.random.one_in(16))
+        {
+            let change = Change { nonce: cluster.now.unsigned_abs() + 1, ..change };
+            cluster.schedule(
+                cluster.now,
+                server,
+                Event::Input(Input::Submit(Command::Change(change.into()))),
+            );
         }
     }
 }

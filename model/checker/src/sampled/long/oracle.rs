@@ -8,7 +8,7 @@ use spec::{
 };
 
 use crate::sampled::Fault;
-use crate::sampled::cluster::Cluster;
+use crate::sampled::cluster::{Cluster, is_guard};
 use crate::sampled::event::{Event, Step};
 use crate::sampled::setting::Setting;
 use crate::scope::Value;
@@ -118,7 +118,7 @@ impl<'a> Oracle<'a> {
         self.judge_marks(step)?;
         self.judge_answers(step)?;
         if let Some(violation) = cluster.failed_assertion {
-            self.demand("agreement", false, &|| {
+            self.demand(if is_guard(violation) { "refinement" } else { "agreement" }, false, &|| {
                 format!("server {} would stop itself: {violation:?}", step.server)
             })?;
         }
