@@ -3,7 +3,7 @@
 # Prints the first seed that finds each. It works on a copy of the sources, in target/planted.
 #
 # A bug is a patch in ci/cluster/planted/. Its first line says what is wrong, and the one that begins with `Complaint:` has a regular
-# expression for what the simulation must say. A line `Test:` names another test than that of the operations.
+# expression for what the simulation must say. A line `Test:` names another test than that of the operations, also one with real servers.
 #
 # ci/cluster/planted.sh NAME...: only these.
 # ci/cluster/planted.sh --check: only whether the patches, and those of ci/model/planted-handlers.sh, still apply. If one does not, make its change by hand and save `git diff` anew.
@@ -63,6 +63,8 @@ for patch in "${patches[@]}"; do
     if found=$(grep -E -m 1 "^seed [0-9]+(, at [0-9]+ ms)?: .*($complaint)" "$log"); then
         seed=${found#seed }
         echo "| $(head -1 "$patch") | ${seed%%[,:]*} | ${found#*: } |"
+    elif [[ -n $test && $test != sim::* ]] && found=$(grep -A 1 'panicked at' "$log" | grep -E -m 1 "$complaint"); then
+        echo "| $(head -1 "$patch") | | $found |"
     else
         missed+=("$log")
     fi
