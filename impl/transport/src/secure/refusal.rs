@@ -72,7 +72,19 @@ impl<N: Network> Secure<N> {
             code.copy_from_slice(&refusal_code(id, text, initiation, secret));
             self.reply(from, &refusal);
         }
+        if why == Refusal::OtherServerKey && self.is_for_predecessor(initiation) {
+            return DropReason::NoSession;
+        }
         self.complain(initiation, from, now, &why.to_string())
+    }
+
+    /// Whether an initiation is for an earlier server at this server's address. A peer that gets no answer tries the keys of both.
+    fn is_for_predecessor(&self, initiation: &[u8; INITIATION_BYTES]) -> bool {
+        let (Claim::Server { id, .. }, servers) = (self.me, &self.credentials.servers) else { return false };
+        let own = servers.get(usize::from(id)).and_then(|own| own.0);
+        let is_meant =
+            |(server, key): (u8, PublicKey)| server < id && key.id() == packet::number8(initiation, 16);
+        own.is_some_and(|at| keys_at(servers, at).any(is_meant))
     }
 
     /// Records why this endpoint was rejected, for reporting to waiting callers.

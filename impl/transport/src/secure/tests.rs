@@ -850,6 +850,18 @@ fn a_server_is_heard_where_another_was_that_has_not_been_found_again() {
 }
 
 #[test]
+fn a_client_that_tries_the_key_of_a_removed_server_at_its_successor_is_not_taken_for_forged() {
+    let world = World::default();
+    let (mut ann, mut one) = (client(&world, 10), server(&world, 1, 1));
+    [&mut ann, &mut one].into_iter().for_each(|side| side.set_address(0, address(1)));
+    ann.send(address(1), b"lost");
+    world.post.borrow_mut().clear();
+    world.pass(route::RETRY);
+    assert!((0..2).any(|_| !say(&mut ann, &mut one, address(1), b"hello").is_empty()));
+    assert_eq!([DropReason::NoSession, DropReason::NotAuthentic].map(|it| one.drops().dropped(it)), [1, 0]);
+}
+
+#[test]
 fn a_server_that_joins_is_heard_once_its_keys_are_known_and_not_before() {
     let world = World::default();
     let mut zero = server(&world, 0, 1);
