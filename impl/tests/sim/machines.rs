@@ -141,6 +141,13 @@ fn a_server_takes_the_lineage_of_its_only_peer() {
     pass(1, 8_810_184..8_810_185);
 }
 
+/// With these seeds, the only executor of the connected majority restarts, and its state machine takes two seconds to catch up.
+#[needs::long]
+#[test]
+fn the_calls_of_a_majoritys_only_executor_do_not_count_as_silence() {
+    [51_290_613, 51_291_201, 51_291_511].into_iter().for_each(|seed| pass(3, seed..seed + 1));
+}
+
 /// In memory, or on a disk that keeps all or falls back.
 pub(super) fn subject(seed: u64) -> Rc<Subject> {
     let synced = (!seed.is_multiple_of(3)).then_some([0; 2]);

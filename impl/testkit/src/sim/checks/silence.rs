@@ -10,6 +10,9 @@
 //! and each client within six (`WAIT_MAX`). Every client can reach all of such a majority: client links are cut only at a deaf
 //! or mute server, which is not connected to any other.
 //!
+//! Behind several leaders, a majority may have only one executor. The time that its state machine takes is then no silence: no other
+//! server could answer meanwhile.
+//!
 //! The voters of a new epoch count only while they can find out that it has begun: a server that is well has learnt that, or a
 //! majority of the former voters can talk. Otherwise nobody can tell that the change was chosen.
 
@@ -102,6 +105,9 @@ impl Silence {
             (self.answers, self.since) = (answers, now);
         }
         let Some((since, majority)) = self.talking_majority(moment) else { return };
+        if (moment.waits_for_sole_executor)(&majority) {
+            self.since = now.min(since.max(self.since) + LOOK_EVERY.0);
+        }
         let silent = Span(now - since.max(self.since));
         let waited = Span(now - since.max(first_wait.unwrap_or(now)));
         findings.silent_ms = findings.silent_ms.max(silent.0 / NANOS_PER_MILLI);
@@ -142,6 +148,8 @@ pub(crate) struct Moment<'a> {
     /// Since when the client has waited that has waited longest.
     pub(crate) first_wait: Option<i64>,
     pub(crate) spares: u8,
+    /// Whether the only executor among some servers is in a call of its state machine.
+    pub(crate) waits_for_sole_executor: &'a dyn Fn(&[usize]) -> bool,
 }
 
 impl Moment<'_> {

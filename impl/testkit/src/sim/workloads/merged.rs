@@ -209,6 +209,11 @@ impl Workload for Merged {
         self.processes[server].as_ref()?.wakes()
     }
 
+    fn waits_for_sole_executor(&self, servers: &[usize], now: i64) -> bool {
+        let executors: Vec<_> = servers.iter().filter(|&&it| it >= self.first_executor).collect();
+        matches!(executors[..], [&sole] if self.processes[sole].as_ref().is_some_and(|it| now < it.busy_until))
+    }
+
     fn is_changing_members(&self) -> bool {
         self.members.alike_since().is_none()
     }

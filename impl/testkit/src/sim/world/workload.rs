@@ -118,6 +118,11 @@ pub trait Workload: Any {
         None
     }
 
+    /// Whether the only one of these servers that has the user's state machine is in a call of it.
+    fn waits_for_sole_executor(&self, _servers: &[usize], _now: i64) -> bool {
+        false
+    }
+
     /// Whether other groups have yet to follow the first group's last change of members.
     fn is_changing_members(&self) -> bool {
         false

@@ -29,7 +29,7 @@ pub(super) struct Process {
     jobs: Vec<(i64, Job)>,
     loan: Option<(i64, Loan<Box<dyn StateMachine>>)>,
     /// Until then the machine pays for its last call.
-    busy_until: i64,
+    pub(super) busy_until: i64,
 }
 
 impl Process {
