@@ -106,7 +106,7 @@ impl Topology {
             let (_, before) = std::mem::replace(known, (*slot, membership.clone()));
             // A leader names a new disk by itself, with no command.
             let names_disks = before.incarnations != membership.incarnations
-                && *membership == Membership { incarnations: membership.incarnations.clone(), ..before };
+                && (before.voters, before.learners) == (membership.voters, membership.learners);
             if !names_disks && (group < self.initial_groups || *slot > Slot(1)) {
                 let (all, voters) = (name(members(membership)), membership.voters);
                 self.changes
