@@ -5,7 +5,6 @@
 //! cargo run -p model --example paxos -- bug        # the same with one rule replaced: `MyRules`, below
 //! cargo run -p model --example paxos -- explore    # see that counterexample in stateright's Explorer
 //! ```
-//!
 //! Servers agree on one value for each *slot* of a log. A *view* is one server's term as leader, and views are ordered.
 //!
 //! 1. A candidate picks a new view and sends `Prepare`. A server that answers with `Promise` reports its votes, and will
@@ -50,29 +49,31 @@ pub(crate) trait Protocol: Rules + Copy + PartialEq + Hash + Send + Sync + 'stat
 impl Protocol for Paxos {}
 impl Protocol for MyRules {}
 
-/// How much may happen in one run, at all servers together. A tick of the clock is as long as a lease.
-#[derive(Clone, Copy)]
+/// How much may happen in one run, at all servers together. A lease lasts two ticks of the clock.
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct Bounds {
     pub(crate) views: usize,
     pub(crate) values: u8,
+    pub(crate) slots: u8,
     pub(crate) requests: u8,
     pub(crate) ticks: i64,
 }
 
 /// Two values and a lease in one search make millions of states. `cargo run -p model -- check` has that search.
-pub(crate) const SEARCHES: [Bounds; 2] = [
-    Bounds { views: 2, values: 0, requests: 3, ticks: 2 },
-    Bounds { views: 2, values: 2, requests: 0, ticks: 0 },
+pub(crate) const SEARCHES: [Bounds; 3] = [
+    Bounds { views: 2, values: 0, slots: 0, requests: 3, ticks: 3 },
+    Bounds { views: 3, values: 2, slots: 1, requests: 0, ticks: 0 },
+    Bounds { views: 2, values: 2, slots: 2, requests: 0, ticks: 0 },
 ];
 
-const VERDICT: &str = "Agreement and lease exclusivity hold in every state of these searches.
+const ASSUMPTIONS: &str = "No state has both a value and a lease, which lasts 2 ticks.
 Of 3 servers, server 0 stands for leader first, and then server 0 or 1. Only leaders get values.
 Any message may arrive at any later time, repeatedly or never; a server's own also arrive at once.
 All share one clock, nobody crashes, and no timer fires but that of the lease.";
 
 #[derive(Clone, PartialEq, Hash)]
 pub(crate) struct State<R> {
-    pub(crate) servers: [Shared<Server<R>>; 3],
+    pub(crate) servers: [Node<R>; 3],
     pub(crate) now: LocalTime,
 }
 
@@ -88,6 +89,7 @@ pub(crate) struct Server<R> {
     requests: u8,
 }
 
+type Node<R> = Shared<Server<R>>;
 /// The value `None` is the no-op with which a new leader fills a gap.
 type Vote = (Slot, Option<u8>, View);
 
@@ -104,13 +106,16 @@ pub(crate) enum Action {
 pub(crate) const CLAIMS: [&str; 2] = ["agreement", "lease exclusivity"];
 
 impl<R: Protocol> State<R> {
+    fn votes(&self) -> impl Iterator<Item = &Vote> {
+        self.servers.iter().flat_map(|server| &server.votes)
+    }
+
     /// The votes that a quorum has cast, whether or not any server knows that.
-    fn chosen(&self) -> Vec<Vote> {
+    fn chosen(&self) -> BTreeSet<Vote> {
         let (rules, epoch) = (self.servers[0].replica.rules(), self.servers[0].replica.epoch());
         let voters = |vote| (0..3).filter(move |&id| self.servers[usize::from(id)].votes.contains(vote));
         let is_quorum = |voters| rules.is_quorum(&epoch.membership, Phase::Two, voters);
-        let votes: BTreeSet<_> = self.servers.iter().flat_map(|server| &server.votes).collect();
-        votes.into_iter().filter(|&vote| is_quorum(voters(vote).map(ServerId).collect())).copied().collect()
+        self.votes().filter(|&vote| is_quorum(voters(vote).map(ServerId).collect())).copied().collect()
     }
 
     /// No slot has two chosen values, and a server commits only what is chosen.
@@ -133,11 +138,8 @@ pub(crate) struct World<R> {
     /// Whether `actions` uses its one reduction.
     reduces: bool,
     /// The results of `step`, by the hash of its arguments. This is for speed alone.
-    steps: RwLock<HashMap<u64, Stepped<R>>>,
+    steps: RwLock<HashMap<u64, (Node<R>, bool)>>,
 }
-
-/// A server after an input, and whether it has done nothing but send.
-type Stepped<R> = (Shared<Server<R>>, bool);
 
 impl<R: Protocol> Model for World<R> {
     type State = State<R>;
@@ -146,7 +148,7 @@ impl<R: Protocol> Model for World<R> {
     fn init_states(&self) -> Vec<State<R>> {
         let server = |id| {
             // With one clock, a grant need last no longer than the lease.
-            let config = Config { drift_ppm: 0, ..Config::new(ServerId(id), 3, Span(1)) };
+            let config = Config { drift_ppm: 0, ..Config::new(ServerId(id), 3, Span(2)) };
             let (disk, (votes, sent, views)) = (Durable::default(), Default::default());
             let replica = Replica::start(config, self.rules, disk, LocalTime(0), &mut Effects::new());
             Shared::new(Server { replica: replica.unwrap(), votes, sent, views, values: 0, requests: 0 })
@@ -170,16 +172,16 @@ impl<R: Protocol> Model for World<R> {
         let (views, values) = (first.views.len() + second.views.len(), first.values + second.values);
         for (id, server) in [(0, first), (1, second)] {
             let mut give = |input| actions.push(Shared::new(Action::Give(ServerId(id), input)));
-            let leads = matches!(server.replica.role(), Role::Leading(_));
+            let next = if let Role::Leading(it) = server.replica.role() { Some(it.next) } else { None };
             if views < self.bounds.views && (id == 0 || views > 0) {
                 give(Input::Campaign);
             }
-            if leads && values < self.bounds.values {
+            if next.is_some_and(|slot| slot.0 <= self.bounds.slots.into()) && values < self.bounds.values {
                 // Each value has a client of its own. Sessions matter only once a value is applied.
                 let update = Update { session: SessionId(Slot(values.into())), sequence: 1, value: values };
                 give(Input::Submit(Command::Update(update)));
             }
-            if leads && first.requests + second.requests < self.bounds.requests {
+            if next.is_some() && first.requests + second.requests < self.bounds.requests {
                 give(Input::Timeout(Timer::Renew));
             }
         }
@@ -200,11 +202,13 @@ impl<R: Protocol> Model for World<R> {
         vec![
             Property::always(CLAIMS[0], |_, state: &State<R>| state.agreement()),
             Property::always(CLAIMS[1], |_, state: &State<R>| state.holders(state.now) <= 1),
-            // Both would also hold if nothing ever happened. This shows that something does.
-            Property::sometimes("the lease moves, or two views fill two slots", |_, state: &State<R>| {
-                let chosen = state.chosen();
-                (state.holders(LocalTime(0)) == 2 && state.holders(state.now) == 1)
-                    || chosen.iter().any(|a| chosen.iter().any(|b| a.0 != b.0 && a.2 != b.2))
+            // Both would also hold if nothing ever happened. So each search must reach its own hard case.
+            Property::sometimes("a hard case", |world: &Self, state: &State<R>| match world.bounds.slots {
+                // The lease has moved: one that has run out by now still counts at the time 0.
+                0 => state.holders(LocalTime(0)) == 2 && state.holders(state.now) == 1,
+                // A later view has chosen one value, although there is a vote for the other.
+                1 => state.chosen().iter().any(|c| state.votes().any(|a| a.1 != c.1 && a.2 < c.2)),
+                _ => state.chosen().iter().any(|a| state.chosen().iter().any(|b| a.0 != b.0 && a.2 != b.2)),
             }),
         ]
     }
@@ -221,8 +225,8 @@ impl<R: Protocol> World<R> {
         self.checker().threads(threads).finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join()
     }
 
-    /// Gives one input to a server's handlers, and carries out their effects.
-    fn step(&self, was: &Shared<Server<R>>, action: &Shared<Action>, now: LocalTime) -> Stepped<R> {
+    /// Gives one input to a server's handlers, and carries out their effects. Also says if it has only sent.
+    fn step(&self, was: &Node<R>, action: &Shared<Action>, now: LocalTime) -> (Node<R>, bool) {
         let key = was.hash ^ action.hash.rotate_left(1) ^ now.0.cast_unsigned();
         if let Some(known) = self.steps.read().expect("no panic").get(&key) {
             return known.clone();
@@ -277,21 +281,19 @@ fn fail(code: i32, message: &str) -> ! {
 }
 
 fn check<R: Protocol>(rules: R) -> Option<Counterexample<R>> {
+    let mut verdict = String::from("Agreement and lease exclusivity hold in every state of these searches:");
     let mut is_vacuous = false;
-    for bounds @ Bounds { views, values, requests, ticks } in SEARCHES {
-        eprintln!("Searching {views} views, {values} values, {requests} lease requests and {ticks} ticks …");
+    for bounds in SEARCHES {
+        eprintln!("Searching {bounds:?} …");
         let (checker, world) = (World::new(rules, bounds, true).search(), World::new(rules, bounds, false));
-        for claim in CLAIMS {
-            if let Some(path) = checker.discovery(claim) {
-                return Some(Counterexample { world, claim, run: path.into_actions() }.shortened());
-            }
+        if let Some((claim, path)) = CLAIMS.into_iter().find_map(|it| Some((it, checker.discovery(it)?))) {
+            return Some(Counterexample { world, claim, run: path.into_actions() }.shortened());
         }
-        eprintln!("  no violation in {} states", checker.unique_state_count());
+        verdict += &format!("\n  {bounds:?}: {} states", checker.unique_state_count());
         is_vacuous |= checker.discoveries().is_empty();
     }
-    println!("{VERDICT}");
-    is_vacuous
-        .then(|| fail(12, "That may be vacuous: the lease never moves, or two views never fill two slots."))
+    println!("{verdict}\n{ASSUMPTIONS}");
+    is_vacuous.then(|| fail(12, "That may be vacuous: one of the searches never reaches its hard case."))
 }
 
 // The model ends here. What follows shows a counterexample.
@@ -318,9 +320,8 @@ impl<R: Protocol> Counterexample<R> {
 
     /// Leaves out each step that the violation does not need.
     fn shortened(mut self) -> Self {
-        let without = |run: &[Shared<Action>], at| [&run[..at], &run[at + 1..]].concat();
-        let is_needless = |found: &Self, at| found.violation(&without(&found.run, at)).is_some();
-        while let Some(at) = (0..self.run.len()).rfind(|&at| is_needless(&self, at)) {
+        let without = |it: &Self, at| it.violation(&[&it.run[..at], &it.run[at + 1..]].concat());
+        while let Some(at) = (0..self.run.len()).rfind(|&at| without(&self, at).is_some()) {
             self.run.remove(at);
         }
         self
@@ -405,9 +406,7 @@ fn words(message: &Message<u8>) -> String {
     match message {
         Message::Prepare { view, .. } => format!("Prepare: view {view}"),
         Message::Promise { view, reports, .. } => format!("Promise: view {view}, votes {}", reports.len()),
-        Message::Propose { view, slot, command, .. } => {
-            format!("Propose: view {view}, slot {slot} = {command}")
-        }
+        Message::Propose { view, slot, command: c, .. } => format!("Propose: view {view}, slot {slot} = {c}"),
         Message::Commit { first, commands } => format!("Commit: slot {first} on, values {}", commands.len()),
         Message::CatchUp { first, .. } => format!("CatchUp: slot {first} on"),
         other => format!("{other:?}").replace(':', "").replace(" {", ":").replace(" }", "").replace('_', " "),

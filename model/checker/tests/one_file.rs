@@ -10,7 +10,7 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 use std::panic::catch_unwind;
 
 use model_checker::internal::{Random, RuleSet, skip_properties};
-use model_checker::scope::{ONE_PACE, Scope};
+use model_checker::scope::{Clocks, ONE_PACE, Scope};
 use model_checker::search::{self, Engine, Method, Progress, Request};
 use model_checker::system::properties::{NO_PANIC, place};
 use model_checker::variants::boundary::Cause;
@@ -24,6 +24,7 @@ const FOUND: &[&str] = &[
     "thesis-quorum-half",
     "quorums-of-n",
     "voter-counted-twice",
+    "lowest-view",
     "minority-vote-ignored",
     "new-update-in-reported-slot",
     "accepts-below-promise",
@@ -69,11 +70,11 @@ fn has_counterexample(variant: &'static Description, bounds: Bounds) -> Option<b
         candidates: Some(2),
         views,
         views_each: views,
-        slots: bounds.values,
+        slots: bounds.slots,
         updates: bounds.values,
         rounds: bounds.requests,
         rounds_together: Some(bounds.requests),
-        lease: (bounds.requests > 0).then_some(ONE_PACE),
+        lease: (bounds.requests > 0).then_some(Clocks { lease_term: 2, grant_term: 2, ..ONE_PACE }),
         ..Scope::custom()
     };
     if variant.variant.scope(&scope) != scope {
@@ -95,9 +96,12 @@ fn has_counterexample(variant: &'static Description, bounds: Bounds) -> Option<b
 fn the_one_file_model_finds_the_listed_variants() {
     for name in FOUND {
         let variant = variants::find(name).unwrap();
-        let [leases, values] = SEARCHES;
-        let likeliest_first =
-            if variant.falls == Some("lease exclusivity") { [leases, values] } else { [values, leases] };
+        let [leases, rivals, values] = SEARCHES;
+        let likeliest_first = if variant.falls == Some("lease exclusivity") {
+            [leases, values, rivals]
+        } else {
+            [values, rivals, leases]
+        };
         assert!(likeliest_first.into_iter().any(|bounds| finds(variant, bounds)), "{name} survives");
     }
 }
@@ -152,8 +156,8 @@ fn some_rules() -> impl Iterator<Item = RuleSet> {
 
 #[test]
 fn the_reduction_of_the_one_file_model_reaches_the_same_states_of_the_replicas() {
-    let leases = Bounds { views: 2, values: 0, requests: 1, ticks: 1 };
-    let value = Bounds { views: 1, values: 1, requests: 0, ticks: 0 };
+    let leases = Bounds { views: 2, values: 0, slots: 0, requests: 1, ticks: 2 };
+    let value = Bounds { views: 1, values: 1, slots: 1, requests: 0, ticks: 0 };
     for (rules, bounds) in some_rules().flat_map(|rules| [(rules, leases), (rules, value)]) {
         let [(reduced, fewer), (whole, all)] =
             [true, false].map(|reduces| reachable(&World::new(rules, bounds, reduces)));
@@ -165,7 +169,7 @@ fn the_reduction_of_the_one_file_model_reaches_the_same_states_of_the_replicas()
 /// With two views and a value, the states are too many for a search without the reduction.
 #[test]
 fn walks_without_the_reduction_stay_within_the_reduced_search_of_the_one_file_model() {
-    let bounds = Bounds { views: 2, values: 1, requests: 0, ticks: 0 };
+    let bounds = Bounds { views: 2, values: 1, slots: 1, requests: 0, ticks: 0 };
     for rules in some_rules() {
         let ((reduced, _), whole) =
             (reachable(&World::new(rules, bounds, true)), World::new(rules, bounds, false));
