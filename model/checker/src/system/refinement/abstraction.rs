@@ -130,16 +130,16 @@ impl Step<'_> {
         self.was.replica.doubted() != self.is.replica.doubted()
     }
 
-    /// The messages that it received from `from`, without the promises and votes of an incarnation that it knows to be over.
+    /// The messages that it received from `from`, without the promises, votes and releases of an incarnation that it knows to be over.
     pub(super) fn received(&self, from: ServerId) -> impl Iterator<Item = &Message<Value>> {
-        let noted = self.was.replica.durable().incarnation_of(self.me(), from);
-        let arrived = match &self.input {
-            Input::Deliver(envelope) if envelope.from == from => {
-                let binds = matches!(envelope.message, Message::Promise { .. } | Message::Accept { .. });
-                (!binds || envelope.incarnation >= noted).then_some(&envelope.message)
-            }
-            _ => None,
+        // These act by arriving. Any other message acts only by the effects that it has.
+        let binds = |it: &Message<Value>| {
+            matches!(it, Message::Promise { .. } | Message::Accept { .. } | Message::Release { .. })
         };
+        let arrived = self
+            .arrived()
+            .filter(|&(sender, it)| sender == from && !(binds(it) && self.hears_lost_disk()))
+            .map(|(_, it)| it);
         let own = self.sent().filter(move |(to, _)| *to == from && from == self.me());
         arrived.into_iter().chain(own.map(|(_, message)| message))
     }

@@ -197,6 +197,7 @@ impl Machine {
             case.is(true, "promised", [server(id), view(of)]);
             if let Some((below, vote)) = highest_vote((id, around.before(id)), around.before, of, slot) {
                 case.is(true, "report", [server(id), view(of), slot.0, view(below), value(vote)]);
+                case.is(true, "proposed", [slot.0, view(below), value(vote)]);
             }
         }
         case

@@ -293,6 +293,8 @@ impl<'a> Judge<'a> {
             if let Some(report) = heard.report(slot) {
                 let vote = value(Choice::from(&report.command));
                 case.is(true, "report", [id, view(of), slot.0, view(report.view), vote]);
+                // Every vote is for a proposal, also that of a server which is in no quorum.
+                case.is(true, "proposed", [slot.0, view(report.view), vote]);
             }
         }
         case
