@@ -10,6 +10,7 @@ mod lasso;
 pub mod notation;
 pub mod page;
 pub mod published;
+pub(crate) mod recorded;
 pub mod refusal;
 pub mod replay;
 pub mod report;

@@ -10,7 +10,7 @@ fn each_claim_holds_and_falls_to_each_of_its_variants() {
         assert!(correct.run.is_none() && correct.unreached.is_empty(), "{}: {correct:?}", decision.name);
         for &mistake in decision.mistakes {
             assert!(
-                (decision.explore)(Task { mistake: Some(mistake), limits: None }).run.is_some(),
+                (decision.explore)(Task { mistake: Some(mistake), ..Task::default() }).run.is_some(),
                 "{} survives",
                 mistake.name
             );
@@ -28,7 +28,7 @@ fn a_memory_limit_leaves_a_small_model_incomplete() {
         stop,
         until_broken: 0,
     };
-    let explored = (DECISIONS[0].explore)(Task { mistake: None, limits: Some(&limits) });
+    let explored = (DECISIONS[0].explore)(Task { limits: Some(&limits), ..Task::default() });
     assert_eq!(
         (explored.incomplete, explored.unreached),
         (Some("the search would exceed its memory limit"), vec![])

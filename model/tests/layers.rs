@@ -43,7 +43,7 @@ const CHECKER: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/checker/src"),
     roots: &["crate"],
     layers: &[
-        &["random", "sort"],
+        &["random", "shorten", "sort"],
         &["machine", "scope"],
         &["variants"],
         &["state"],
@@ -78,7 +78,8 @@ const MODEL: Package = Package {
         &["exit"],
         &["groups", "proof"],
         &["tell"],
-        &["internal", "simulate", "tlc"],
+        &["simulate", "tlc"],
+        &["internal"],
         &["cmd", "deprecated"],
         &["lib", "main"],
     ],

@@ -1,6 +1,9 @@
 //! The sampled runs of `check`: what they draw, what they find, and their limits.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpStream;
+use std::process::{Command, Stdio};
 
 use model::simulate::timed;
 use model_checker::internal::{Random, timed_scope};
@@ -28,18 +31,93 @@ fn timed_runs_draw_every_field_of_a_scope() {
 }
 
 #[test]
-fn long_runs_pass_with_batches_and_thousands_of_steps_each() {
-    let (code, said) = model("simulate --long --seed 7 --walks 20 --json");
+fn long_runs_pass_with_batches_and_hundreds_of_steps_each() {
+    let (code, said) = model("simulate --long --seed 7 --walks 160 --json");
     let report: serde_json::Value = serde_json::from_str(said.lines().next().unwrap()).unwrap();
     assert_eq!(code, Some(0), "{said}");
-    assert!(report["steps"].as_u64() > Some(20 * 1_000) && report["batches"].as_u64() > Some(100), "{said}");
+    assert!(report["steps"].as_u64() > Some(160 * 500) && report["batches"].as_u64() > Some(100), "{said}");
+}
+
+/// Runs a command that saves a run. Returns its exit code, and the file.
+fn save(name: &str, command: &str) -> (Option<i32>, String) {
+    let file = format!("{}/recorded-{name}.json", env!("CARGO_TARGET_TMPDIR"));
+    let _ = std::fs::remove_file(&file);
+    (model(&format!("{command} --save {file}")).0, file)
+}
+
+fn replayed(file: &str, options: &str) -> (Option<i32>, serde_json::Value) {
+    let (code, said) = model(&format!("replay {file} --json {options}"));
+    (code, serde_json::from_str(said.lines().next().unwrap()).unwrap_or_else(|_| panic!("{said}")))
+}
+
+/// What stateright's Explorer says of the last state of the link that `explore` prints.
+fn explored(file: &str) -> String {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_model"));
+    let mut server = command
+        .args(["explore", "--address=127.0.0.1:0", "--path", file])
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let line = BufReader::new(server.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+    let (address, path) = line.split_once("http://").unwrap().1.split_once("/stateright#/steps").unwrap();
+    let mut connection = TcpStream::connect(address).unwrap();
+    write!(connection, "GET /.states{} HTTP/1.0\r\n\r\n", path.strip_suffix("/0").unwrap()).unwrap();
+    let answer = std::io::read_to_string(connection).unwrap();
+    server.kill().and_then(|()| server.wait()).unwrap();
+    answer
+}
+
+#[needs::long]
+#[test]
+fn the_long_runs_of_the_default_check_find_an_overlooked_change_of_members_and_shorten_it() {
+    let (code, file) =
+        save("overlooked", "simulate --long --seed 0 --walks 1600 --variant learnt-change-overlooked");
+    let (again, run) = replayed(&file, "");
+    assert_eq!((code, again), (Some(10), Some(10)));
+    assert!(run["steps"].as_array().unwrap().len() <= 80, "{}", run["fails_after_step"]);
+    assert_ne!(replayed(&file, "--correct").0, Some(10));
 }
 
 #[test]
-fn a_long_run_finds_a_leader_that_overlooks_a_change_of_members() {
-    let run = "simulate --long --seed 101471798 --first 40179 --walks 1";
-    let codes = ["", "--variant learnt-change-overlooked"].map(|rules| model(&format!("{run} {rules}")).0);
-    assert_eq!(codes, [Some(0), Some(10)]);
+fn a_run_of_each_sampler_and_small_model_is_saved_replayed_and_shown_in_the_explorer() {
+    for (name, command) in [
+        ("long", "simulate --long --seed 7 --walks 500 --variant thesis-promise-despite-lease"),
+        ("stuck", "simulate --long --seed 7 --walks 500 --variant no-patience"),
+        ("panic", "simulate --long --seed 7 --walks 500 --variant late-prepare-asserted"),
+        ("timely", "simulate --timely-quorum --seed 7 --walks 200 --variant doubt-unseats"),
+        ("whole-servers", "decisions --variant hung-leader-stays"),
+        ("small-model", "decisions --variant syncs-unknown"),
+    ] {
+        let (code, file) = save(name, command);
+        let (again, run) = replayed(&file, "");
+        assert_eq!((code, again), (Some(10), Some(10)), "{name}");
+        let saved: serde_json::Value = serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap();
+        assert_eq!((&saved["steps"], &saved["why"]), (&run["steps"], &run["why"]), "{name}");
+        assert!(explored(&file).contains("It fails"), "{name}");
+        assert_ne!(replayed(&file, "--correct").0, Some(10), "{name}");
+    }
+}
+
+#[test]
+fn a_long_run_that_passes_is_saved_too() {
+    let (code, file) = save("passing", "simulate --long --seed 7 --walks 1");
+    assert_eq!((code, replayed(&file, "").0), (Some(0), Some(0)));
+}
+
+#[test]
+fn a_recorded_run_takes_no_message_that_was_not_sent_and_no_server_that_does_not_exist() {
+    let (_, file) =
+        save("edited", "simulate --long --seed 7 --walks 500 --variant thesis-promise-despite-lease");
+    let saved: serde_json::Value = serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap();
+    let edited = |edit: fn(&mut Vec<serde_json::Value>)| {
+        let mut run = saved.clone();
+        edit(run.pointer_mut("/source/replicas/course/scripted/steps").unwrap().as_array_mut().unwrap());
+        std::fs::write(&file, run.to_string()).unwrap();
+        model(&format!("replay {file}"))
+    };
+    let (code, said) = edited(|steps| _ = steps.remove(0));
+    assert!(code == Some(1) && said.contains("is not possible"), "{said}");
+    assert_eq!(edited(|steps| steps[0][1] = 9.into()).0, Some(20));
 }
 
 #[test]
@@ -64,7 +142,7 @@ fn the_oracle_of_long_runs_tells_the_harm_of_broken_rules() {
         ("no-patience", "recoverability"),
         ("late-prepare-asserted", "no panic"),
     ] {
-        let (code, said) = model(&format!("simulate --long --seed 7 --walks 500 --variant {options}"));
+        let (code, said) = model(&format!("simulate --long --seed 7 --walks 4000 --variant {options}"));
         assert!(code == Some(10) && said.contains(&format!("'{property}' is violated")), "{options}: {said}");
     }
 }

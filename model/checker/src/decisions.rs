@@ -12,7 +12,7 @@ mod salvage;
 mod versions;
 mod world;
 
-pub use world::{Decision, Mistake, Run, SearchResult, Task};
+pub use world::{Decision, Mistake, Run, Sample, SearchResult, Task};
 
 /// All of the models.
 // A constant would have the searches compiled in the crate that uses it, which is not optimised.

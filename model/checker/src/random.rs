@@ -42,3 +42,8 @@ impl Random {
         (self.next() % (most.unsigned_abs() + 1)).cast_signed()
     }
 }
+
+/// A number that depends only on a value, and looks random.
+pub(crate) fn digest(of: impl std::hash::Hash) -> u64 {
+    std::hash::BuildHasher::hash_one(&foldhash::quality::FixedState::default(), of)
+}

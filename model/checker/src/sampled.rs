@@ -1,32 +1,58 @@
 //! Sampled runs that no [`State`](crate::state::State) could hold, because they have thousands of messages and fine-grained time. The
-//! replicas run by value, so such a run is told in words, and is repeated by its seed.
+//! replicas run by value.
 //!
 //! `setting` draws a run's parameters, and `cluster` runs the replicas. `stability` and `long` each have a schedule and judges.
 
 mod cluster;
 mod event;
 mod long;
+mod loss;
 mod setting;
 mod stability;
 
+use serde::{Deserialize, Serialize};
+
 use crate::random::Random;
+use crate::shorten::{Choices, shorten};
 use crate::step::calls::guarded_in;
 use crate::system::properties::NO_PANIC;
 use crate::variants::rule_set::RuleSet;
 use cluster::Cluster;
 pub use event::{Event, Step};
+use long::script::Script;
 pub use setting::Setting;
 
 /// A property that is violated, and why.
 type Fault = (&'static str, String);
 
 /// What a run is for.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Kind {
     /// A leader and one quorum are spared, and the leader must stay.
     TimelyQuorum,
     /// Many clients work through any faults, and long after them.
     Long,
+}
+
+/// All that determines a run.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Course {
+    /// It is drawn from a seed. With a timely quorum, only the `kept` faults and requests happen.
+    Drawn { kind: Kind, seed: u64, number: u64, kept: Option<Vec<i64>> },
+    /// It is a long run, of which every step is given.
+    Scripted(Box<Script>),
+}
+
+/// The rules that the servers follow, and how a run is looked at.
+#[derive(Clone, Copy)]
+pub struct Judging<'a> {
+    pub rules: RuleSet,
+    /// The properties that are not judged. A panic ends a run all the same.
+    pub skipped: &'a [&'a str],
+    /// Whether each step keeps its server's state in words.
+    pub shows_states: bool,
 }
 
 /// One run, up to the step that violates a property, if any does.
@@ -36,21 +62,75 @@ pub struct Run {
     pub steps: Vec<Step>,
     /// The property that is violated, and why.
     pub fault: Option<(&'static str, String)>,
+    /// After how many steps the faults of a long run have ended, if they have.
+    pub calm_from: Option<usize>,
+    /// The place of the first step of a script that is not possible.
+    pub refused: Option<usize>,
+    clocks: Vec<cluster::Clock>,
+    choices: Choices,
 }
 
 impl Run {
-    /// Takes one run, and judges it by the properties that are not `skipped`. A panic ends it all the same.
-    pub fn take(kind: Kind, rules: RuleSet, mut random: Random, skipped: &[&str]) -> Self {
-        let (setting, mut steps) = (Setting::draw(kind, &mut random), Vec::new());
-        let judged = guarded_in("a sampled run", || {
-            let cluster = Cluster::new(&setting, rules, random);
-            match kind {
-                Kind::TimelyQuorum => stability::judge(cluster, skipped, &mut steps),
-                Kind::Long => long::judge(cluster, skipped, &mut steps),
+    /// Takes one run.
+    pub fn take(course: &Course, judging: Judging<'_>) -> Self {
+        let (kind, mut random, kept) = match course {
+            Course::Drawn { kind, seed, number, kept } => {
+                (*kind, Random::new(*seed, *number), kept.as_deref())
             }
+            Course::Scripted(script) => return script.replay(judging),
+        };
+        Self::of(&Setting::draw(kind, &mut random), random, judging, |cluster, run| match kind {
+            Kind::TimelyQuorum => {
+                run.choices = Choices::keeping(kept);
+                stability::judge(cluster, judging.skipped, run)
+            }
+            Kind::Long => long::judge(cluster, judging.skipped, run),
+        })
+    }
+
+    /// Lets `judge` run a new cluster, and catches a panic.
+    fn of(
+        setting: &Setting,
+        random: Random,
+        judging: Judging<'_>,
+        judge: impl FnOnce(&mut Cluster<'_>, &mut Self) -> Result<(), Fault>,
+    ) -> Self {
+        let (steps, fault, calm_from, refused, clocks, choices) = Default::default();
+        let (mut run, mut cluster) =
+            (Self { setting: setting.clone(), steps, fault, calm_from, refused, clocks, choices }, None);
+        let judged = guarded_in("a sampled run", || {
+            judge(cluster.insert(Cluster::new(setting, judging, random)), &mut run)
         });
-        let fault =
-            judged.unwrap_or_else(|panic| Err((NO_PANIC, format!("the next step has {panic}")))).err();
-        Self { setting, steps, fault }
+        run.fault =
+            judged.unwrap_or_else(|panic| Err((NO_PANIC, format!("the last step has {panic}")))).err();
+        if let Some(cluster) = cluster {
+            run.clocks = cluster.clocks;
+            run.steps.extend(cluster.unfinished);
+        }
+        run
+    }
+
+    fn violates(&self, property: &str) -> bool {
+        self.fault.as_ref().is_some_and(|(violated, _)| *violated == property)
+    }
+
+    /// A course with fewer steps than this run's, which violates the same property; or else this run's own `course`.
+    pub fn shortened(&self, course: &Course, judging: Judging<'_>) -> Course {
+        match (course, &self.fault) {
+            (Course::Drawn { kind: Kind::Long, .. }, Some((property, _))) => {
+                Script::shortened(self, property, judging)
+                    .map_or_else(|| course.clone(), |it| Course::Scripted(it.into()))
+            }
+            // To leave out a single step would break the promise of a timely quorum.
+            (&Course::Drawn { kind, seed, number, .. }, Some((property, _))) => {
+                let keeping = |kept: &[i64]| Course::Drawn { kind, seed, number, kept: Some(kept.into()) };
+                keeping(&shorten(self.choices.taken.clone(), |kept| {
+                    let run = Self::take(&keeping(kept), judging);
+                    (run.violates(property) && run.steps.len() <= self.steps.len())
+                        .then_some(run.choices.taken)
+                }))
+            }
+            _ => course.clone(),
+        }
     }
 }

@@ -1,20 +1,24 @@
 //! `model decisions`: explores the handlers that decide which state is right, and tries their variants. `check` does the former too.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use model::exit::{Exit, Failure};
+use model::internal::Recorded;
 use model::proof::prove::parallel;
 use model::search::Request;
 use model::search::engine::Limits;
-use model::tell::report::grouped;
+use model::tell::report::{again, grouped};
 use model::variants::Variant;
 use model_checker::internal::{DECISIONS, Decision, Mistake, Run, SearchResult, Task};
 use serde_json::{Value, json};
 
-use super::print;
+use super::save::Place;
+use super::{print, program};
 
 /// The command line of `model decisions`.
 #[derive(Args)]
@@ -22,6 +26,12 @@ pub(crate) struct Arguments {
     /// Show this variant's counterexample
     #[arg(long, value_name = "NAME", value_parser = PossibleValuesParser::new(names()))]
     variant: Option<String>,
+    /// Draw other samples than `check` does, which has the seed 0
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    seed: u64,
+    /// Save counterexamples to this directory, or this file if it ends in .json
+    #[arg(long, value_name = "PATH")]
+    save: Option<PathBuf>,
     /// Print one JSON object
     #[arg(long)]
     json: bool,
@@ -38,30 +48,47 @@ fn names() -> impl Iterator<Item = PossibleValue> {
     variants().map(|(_, it)| PossibleValue::new(it.name)).chain([PossibleValue::new(WITHDRAWN).hide(true)])
 }
 
-fn explore_with(decision: Decision, mistake: Mistake) -> SearchResult {
-    (decision.explore)(Task { mistake: Some(mistake), limits: None })
+fn explore_with(decision: Decision, mistake: Mistake, seed: u64) -> SearchResult {
+    (decision.explore)(Task { mistake: Some(mistake), seed, ..Task::default() })
 }
 
 /// The searches of some models.
-pub(super) struct Verdicts(Vec<(Decision, SearchResult)>);
+#[derive(Default)]
+pub(super) struct Verdicts {
+    results: Vec<(Decision, SearchResult)>,
+    variant: Option<&'static str>,
+    /// The saved counterexamples, by the names of their models.
+    files: BTreeMap<&'static str, PathBuf>,
+}
 
 impl Verdicts {
     /// Explores all models without a mistake, within the limits of a request.
-    pub(super) fn explore(request: &Request, stop: &AtomicBool) -> Self {
+    pub(super) fn explore(request: &Request, seed: u64, stop: &AtomicBool) -> Self {
         let threads = request.threads.clamp(1, DECISIONS.len());
         let memory_bytes = request.memory_bytes.map(|bytes| bytes / threads);
         let limits = Limits { threads: 1, memory_bytes, deadline: request.deadline, stop, until_broken: 0 };
-        Self(parallel(&DECISIONS, threads, |&it| {
-            (it, (it.explore)(Task { mistake: None, limits: Some(&limits) }))
-        }))
+        let task = Task { limits: Some(&limits), seed, ..Task::default() };
+        Self { results: parallel(&DECISIONS, threads, |&it| (it, (it.explore)(task))), ..Self::default() }
+    }
+
+    /// Saves the counterexamples.
+    pub(super) fn saved(mut self, place: Option<&Place>) -> Self {
+        for (decision, run) in
+            self.results.iter().filter_map(|(decision, it)| Some((decision, it.run.as_ref()?)))
+        {
+            let recorded = Recorded::of_decision(decision, self.variant, Some(run), run.sample.clone());
+            self.files
+                .extend(place.and_then(|place| place.record(&recorded)).map(|file| (decision.name, file)));
+        }
+        self
     }
 
     pub(super) fn exit(&self) -> Exit {
-        if self.0.iter().any(|(_, it)| it.run.is_some()) {
+        if self.results.iter().any(|(_, it)| it.run.is_some()) {
             Exit::Violated
-        } else if self.0.iter().any(|(_, it)| !it.unreached.is_empty()) {
+        } else if self.results.iter().any(|(_, it)| !it.unreached.is_empty()) {
             Exit::NotReached
-        } else if self.0.iter().any(|(_, it)| it.incomplete.is_some()) {
+        } else if self.results.iter().any(|(_, it)| it.incomplete.is_some()) {
             Exit::Incomplete
         } else {
             Exit::Done
@@ -70,7 +97,7 @@ impl Verdicts {
 
     /// The verdict on the models that were exhausted, in a check that has passed.
     pub(super) fn summary(&self) -> String {
-        let exhausted = || self.0.iter().filter(|(_, it)| it.sampled == 0);
+        let exhausted = || self.results.iter().filter(|(_, it)| it.sampled == 0);
         format!(
             "Data:       {} small models of how servers apply, read and salvage their data\n            \
              hold in all of their {} states, by stateright's checker.\n",
@@ -81,7 +108,7 @@ impl Verdicts {
 
     /// A phrase for each kind of sample, with its count.
     pub(super) fn samples(&self) -> Vec<String> {
-        let sampled: Vec<_> = self.0.iter().map(|(_, it)| it).filter(|it| it.sampled > 0).collect();
+        let sampled: Vec<_> = self.results.iter().map(|(_, it)| it).filter(|it| it.sampled > 0).collect();
         let kinds = sampled.chunk_by(|one, other| one.samples == other.samples);
         kinds
             .map(|kind| format!("{} {}", grouped(kind.iter().map(|it| it.sampled).sum()), kind[0].samples))
@@ -92,7 +119,7 @@ impl Verdicts {
     pub(super) fn failures(&self) -> String {
         let mut text = String::new();
         for (Decision { name, handler, claim, .. }, SearchResult { run, unreached, incomplete, .. }) in
-            &self.0
+            &self.results
         {
             incomplete.iter().for_each(|why| {
                 _ = writeln!(text, "INCOMPLETE: the model '{name}' was stopped, because {why}.");
@@ -100,13 +127,17 @@ impl Verdicts {
             unreached
                 .iter()
                 .for_each(|probe| _ = writeln!(text, "The model '{name}' never reaches this: {probe}."));
-            let Some(Run { setting, steps, fault }) = run else { continue };
+            let Some(Run { setting, steps, fault, .. }) = run else { continue };
             let _ = writeln!(
                 text,
                 "The model '{name}' of spec/src/{handler} violates its claim:\n{claim}.\n\n{setting}\n"
             );
             (1..).zip(steps).for_each(|(number, step)| _ = writeln!(text, "{number:>3}. {step}"));
-            let _ = writeln!(text, "\nWhy: {fault}.\n");
+            let _ = writeln!(
+                text,
+                "\nWhy: {fault}.\n{}",
+                self.files.get(name).map_or_else(String::new, |file| again(&program(), file))
+            );
         }
         text
     }
@@ -117,10 +148,10 @@ impl Verdicts {
             SearchResult { states, sampled, run, unreached, incomplete, .. },
         ): &(Decision, SearchResult)| {
             let run =
-                run.as_ref().map(|it| json!({"setting": it.setting, "steps": it.steps, "why": it.fault}));
+                run.as_ref().map(|it| json!({"setting": it.setting, "steps": it.steps, "why": it.fault, "file": self.files.get(name)}));
             json!({"name": name, "claim": claim, "states": states, "sampled_runs": sampled, "counterexample": run, "unreached": unreached, "incomplete": incomplete})
         };
-        self.0.iter().map(of).collect()
+        self.results.iter().map(of).collect()
     }
 }
 
@@ -135,10 +166,13 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         })?;
         return Ok(Exit::Survived);
     }
+    let (place, seed) = (Place::prepare(arguments.save.as_deref())?, arguments.seed);
     if let Some((decision, mistake)) =
         variants().find(|(_, it)| Some(it.name) == arguments.variant.as_deref())
     {
-        let verdicts = Verdicts(vec![(decision, explore_with(decision, mistake))]);
+        let results = vec![(decision, explore_with(decision, mistake, seed))];
+        let verdicts =
+            Verdicts { results, variant: Some(mistake.name), ..Verdicts::default() }.saved(Some(&place));
         print(&match arguments.json {
             true => format!("{}\n", json!({"variant": mistake.name, "decisions": verdicts.json()})),
             false => format!("Here {}.\n\n{}", mistake.instead, verdicts.failures()),
@@ -147,9 +181,10 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     }
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let verdicts =
-        Verdicts::explore(&Request::new(Vec::new(), Variant::Correct, cores), &AtomicBool::new(false));
+        Verdicts::explore(&Request::new(Vec::new(), Variant::Correct, cores), seed, &AtomicBool::new(false))
+            .saved(Some(&place));
     let tried: Vec<_> =
-        variants().map(|(of, it)| (it, explore_with(of, it).run.map(|run| run.steps.len()))).collect();
+        variants().map(|(of, it)| (it, explore_with(of, it, seed).run.map(|run| run.steps.len()))).collect();
     let exit = match verdicts.exit() {
         Exit::Done if tried.iter().any(|(_, steps)| steps.is_none()) => Exit::Survived,
         exit => exit,
@@ -166,7 +201,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         return Ok(exit);
     }
     let mut text = String::from("With the handlers as they are:\n");
-    for (Decision { name, claim, .. }, SearchResult { states, sampled, run, .. }) in &verdicts.0 {
+    for (Decision { name, claim, .. }, SearchResult { states, sampled, run, .. }) in &verdicts.results {
         let verdict = if run.is_some() { "VIOLATED" } else { "holds" };
         let (count, unit) = if *sampled > 0 { (sampled, "samples") } else { (states, "states") };
         let _ = writeln!(text, "  {name:9} {:>7} {unit:8} {verdict}: {claim}", grouped(*count));

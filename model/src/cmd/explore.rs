@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use model::exit::{Exit, Failure};
+use model::internal::{Explorer, Recorded, SavedRun, Source};
 use model::scope::Scope;
 use model::system::properties::PROPERTIES;
 use model::tell::explore::server::{Pages, World};
@@ -41,7 +42,17 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
-    let world = || arguments.path.as_ref().map_or_else(|| named(arguments), |path| saved(path, arguments));
+    let file = match arguments
+        .path
+        .as_deref()
+        .map(|path| SavedRun::read(path).map(|run| (path, run)))
+        .transpose()?
+    {
+        Some((_, SavedRun::Recorded(run))) => return recorded(*run, arguments),
+        Some((path, SavedRun::InScope(run))) => Some((path, *run)),
+        None => None,
+    };
+    let world = || file.map_or_else(|| named(arguments), |(path, run)| saved(path, run, arguments));
     if let Some(file) = &arguments.export {
         return export(&world()?, file);
     }
@@ -55,6 +66,30 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     eprintln!("Open a link in a browser; Ctrl-C ends the server.");
     leave_foreign_files()?;
     pages.serve(listener).map_err(failure)?;
+    Ok(Exit::Done)
+}
+
+/// Serves a run that has no scope.
+fn recorded(mut run: Recorded, arguments: &Arguments) -> Result<Exit, Failure> {
+    if arguments.export.is_some() {
+        return Err(Failure::new(
+            Exit::Usage,
+            "this run has no scope whose states a page could hold; leave out --export",
+        ));
+    }
+    let more = Skipped::named(&[], &arguments.skip)?;
+    if let Source::Replicas { skipped, .. } = &mut run.source {
+        skipped.extend(more.names().map(String::from));
+    }
+    let run = Recorded::take(run.source, run.variant.as_deref())
+        .map_err(|what| Failure::new(Exit::Runtime, what))?;
+    let listener = explore::listen(arguments.address).map_err(failure)?;
+    let address = listener.local_addr().unwrap_or(arguments.address);
+    leave_foreign_files()?;
+    let explorer = Explorer::start(run).map_err(failure)?;
+    print(&format!("stateright's Explorer:  http://{address}{}\n", explorer.link()))?;
+    eprintln!("Open the link in a browser; Ctrl-C ends the server.");
+    explorer.serve(&listener);
     Ok(Exit::Done)
 }
 
@@ -101,8 +136,7 @@ fn named(arguments: &Arguments) -> Result<World, Failure> {
 }
 
 /// The scope and the run of a file.
-fn saved(path: &Path, arguments: &Arguments) -> Result<World, Failure> {
-    let mut saved = Saved::read(path)?;
+fn saved(path: &Path, mut saved: Saved, arguments: &Arguments) -> Result<World, Failure> {
     skip(&mut saved.scope.bounds, arguments)?;
     World::saved(&saved).map_err(|what| Failure::new(Exit::Runtime, format!("{}: {what}", path.display())))
 }

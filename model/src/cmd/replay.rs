@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use model::exit::{Exit, Failure};
+use model::internal::{Recorded, SavedRun};
 use model::system::System;
 use model::system::properties::{PROPERTIES, place};
 use model::tell::act::Act;
@@ -59,7 +60,10 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
-    let saved = Saved::read(&arguments.file)?;
+    let saved = match SavedRun::read(&arguments.file)? {
+        SavedRun::InScope(saved) => *saved,
+        SavedRun::Recorded(saved) => return replay_recorded(arguments, *saved),
+    };
     let system = system(arguments, &saved)?;
     let replayed = replay(&system, &saved);
     if arguments.svg {
@@ -77,6 +81,44 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     Ok(exit(&replayed))
 }
 
+/// Takes a run again that has no scope.
+fn replay_recorded(arguments: &Arguments, saved: Recorded) -> Result<Exit, Failure> {
+    if arguments.svg || arguments.itf {
+        return Err(Failure::new(
+            Exit::Usage,
+            "only a run within a scope has a diagram and states as data; leave out --svg and --itf",
+        ));
+    }
+    let variant = arguments.variant.clone().or(saved.variant).filter(|_| !arguments.correct);
+    let run = Recorded::take(saved.source, variant.as_deref())
+        .map_err(|what| Failure::new(Exit::Usage, format!("cannot replay: {what}")))?;
+    let exit = exit_of(run.why.is_some(), run.refused.is_some());
+    if arguments.json {
+        let json = json!({
+            "schema": 1,
+            "command": "replay",
+            "ok": exit == Exit::Done,
+            "variant": variant,
+            "property": if run.why.is_some() { &run.property } else { &saved.property },
+            "fails_after_step": run.why.as_ref().map(|_| run.steps.len()),
+            "why": run.why,
+            "refused": run.refused,
+            "steps": run.steps,
+        });
+        return print(&format!("{json}\n")).map(|()| exit);
+    }
+    let rules = variant.map_or("this build's rules".into(), |name| format!("variant {name}"));
+    print(&format!("'{}'\nby {rules}, {} steps\n\n{}\n", saved.property, run.steps.len(), run.setting))?;
+    let mut waiting = arguments.step && std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
+    for (number, step) in (1..).zip(&run.steps) {
+        let state =
+            step.state.as_ref().map_or_else(String::new, |(name, value)| format!("     | {name}: {value}\n"));
+        print(&format!("\n{number:>3}. {}\n{state}", step.words.join("\n       ")))?;
+        waiting = waiting && enter();
+    }
+    print(&format!("\n{}\n", run.conclusion())).map(|()| exit)
+}
+
 /// The saved system, with other rules if requested.
 fn system(arguments: &Arguments, saved: &Saved) -> Result<System, Failure> {
     let system = match &arguments.variant {
@@ -90,10 +132,14 @@ fn system(arguments: &Arguments, saved: &Saved) -> Result<System, Failure> {
 }
 
 fn exit(replayed: &Replay) -> Exit {
-    match (replayed.violated, &replayed.refused) {
-        (Some(_), _) => Exit::Violated,
-        (None, Some(_)) => Exit::Runtime,
-        (None, None) => Exit::Done,
+    exit_of(replayed.violated.is_some(), replayed.refused.is_some())
+}
+
+fn exit_of(is_violated: bool, is_refused: bool) -> Exit {
+    match (is_violated, is_refused) {
+        (true, _) => Exit::Violated,
+        (false, true) => Exit::Runtime,
+        (false, false) => Exit::Done,
     }
 }
 

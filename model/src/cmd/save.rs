@@ -6,8 +6,9 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use model::exit::{Exit, Failure};
+use model::internal::Recorded;
 use model::tell::saved::{Error, Saved};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 pub(crate) enum Place {
     /// This file for the first, and files beside it for the others.
@@ -59,14 +60,28 @@ impl Place {
     /// No other run is lost. In a directory the new one gets a name that is free. A file that was asked for gets the new run, and what
     /// it held is moved aside.
     pub(crate) fn save(&self, saved: &Saved, first: bool) -> Option<PathBuf> {
-        let run = serde_json::to_value(saved).expect("it has string keys only");
+        self.put(&json!(saved), &saved.file_name(), first, &|file| saved.write(file))
+    }
+
+    /// The same for a recorded run.
+    pub(crate) fn record(&self, run: &Recorded) -> Option<PathBuf> {
+        self.put(&json!(run), &run.file_name(), true, &|file| run.write(file))
+    }
+
+    fn put(
+        &self,
+        run: &Value,
+        name: &str,
+        first: bool,
+        write: &dyn Fn(&Path) -> Result<(), Error>,
+    ) -> Option<PathBuf> {
         let file = match self {
-            Self::File(path) if first => move_aside(path, &run).map(|()| path.clone()),
-            _ => claim(&self.directory().join(saved.file_name()), Some(&run)),
+            Self::File(path) if first => move_aside(path, run).map(|()| path.clone()),
+            _ => claim(&self.directory().join(name), Some(run)),
         };
         let written = file
             .map_err(|error| Error::Io(self.directory().into(), error))
-            .and_then(|file| saved.write(&file).map(|()| file));
+            .and_then(|file| write(&file).map(|()| file));
         written.inspect_err(|error| eprintln!("model: the counterexample could not be saved: {error}")).ok()
     }
 }

@@ -4,6 +4,7 @@ mod explorer;
 mod http;
 pub mod meant;
 pub mod page;
+pub(crate) mod recorded;
 pub mod server;
 mod table;
 mod walk;

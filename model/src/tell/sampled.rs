@@ -7,38 +7,28 @@ use super::act::Act;
 use super::words::{self, the_servers};
 use crate::scope::Value;
 
-/// How many steps a story has at most.
-const STEPS_TOLD: usize = 20;
-
-/// The setting of a run, and its last steps that attempt a view or concern one server: the leader that was spared, or the last to act.
-pub fn story(run: &Run) -> String {
+/// The setting of a run.
+pub(super) fn setting(run: &Run) -> String {
     let Setting { servers, config, timely, delay, sync, lateness, .. } = &run.setting;
-    let main = run.steps.last().filter(|_| timely.is_empty()).map_or(config.me, |it| it.server);
-    let matters = |it: &&Step| it.attempts() || (it.server == main && !matches!(it.event, Event::Flush));
-    let mut backwards = run.steps.iter().rev();
-    let told: Vec<_> =
-        backwards.next().into_iter().chain(backwards.filter(matters)).take(STEPS_TOLD).collect();
-    let steps: String =
-        told.into_iter().rev().map(|it| format!("{:>5}  {}\n", it.at, step(it).join("\n       "))).collect();
-    let setting = match timely.is_empty() {
+    let lease = match config.lease_term.0 {
+        0 => "There are no leases".into(),
+        term => format!("A lease lasts {term}, and is renewed every {}", config.renew_interval.0),
+    };
+    let rest = match timely.is_empty() {
         true => format!(
-            "The first {} found the group. A window has {} slots, and {} sessions are kept",
+            "The first {} found the group. A window has {} slots, and {} sessions are kept.\nA message that no step receives is lost",
             config.servers, config.window, config.sessions_max
         ),
         false => format!(
-            "Server {main} holds the lease from time 0, and its timely quorum is {}.\n\
+            "Server {} holds the lease from time 0, and its timely quorum is {}.\n\
              There a message takes up to {delay}, a wait for the disk up to {sync}, and a timer is up to {lateness} late",
+            config.me,
             the_servers(timely.iter())
         ),
     };
     format!(
-        "There are {servers} servers, with quorums of {} and {}. A lease lasts {}, and is renewed every {}.\n{setting}.\n\
-         Of {} steps, these are the last of server {main} and of candidates, with their times:\n\n{steps}",
-        config.phase1_quorum,
-        config.phase2_quorum,
-        config.lease_term.0,
-        config.renew_interval.0,
-        run.steps.len(),
+        "There are {servers} servers, with quorums of {} and {}. {lease}.\n{rest}.",
+        config.phase1_quorum, config.phase2_quorum
     )
 }
 
@@ -56,6 +46,7 @@ pub fn step(step: &Step) -> Vec<String> {
         Event::Compact => act(Act::Compact { server }),
         Event::Restart => act(Act::Crash { server, kept: 0 }),
         Event::Wipe => act(Act::Wipe { server }),
+        Event::Stop => format!("server {server} goes down for good"),
         Event::Leap => format!("the clock of server {server} jumps ahead by a grant term"),
         Event::Cut { outwards: true, until } => format!("nobody hears server {server} until time {until}"),
         Event::Cut { outwards: false, until } => format!("server {server} hears nobody until time {until}"),

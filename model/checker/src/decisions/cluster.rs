@@ -1,12 +1,13 @@
 //! Sampled runs of three or five whole servers: a real replica, a disk, a state machine, and the small handlers between them.
 //!
 //! Servers crash between any two inputs, are cut off, are recovered, and find another cluster's database. State machines hang, one
-//! of them miscounts once, and one query is slow. Then the faults end, except that one server may stay dead or hung, and reads must
-//! return. The oracle judges by the values that were really chosen, and calls no handler.
+//! of them miscounts once, and one query is slow. The members change, and datagrams are lost, late or repeated.
+//! Then the faults end, except that one server may stay dead or hung, and reads must return.
+//! The oracle judges by the values that were really chosen, and calls no handler.
 //!
 //! Further runs of the same servers have rolled-back disks, or an earlier cluster's servers and clients: see `identity`.
 //!
-//! The members never change. The merged order has one group here: its copies share checkpoints, and compare sums over ranges.
+//! No new server joins. The merged order has one group here: its copies share checkpoints, and compare sums over ranges.
 
 mod clients;
 mod disk;
@@ -24,7 +25,8 @@ mod surroundings;
 
 use spec::ServerId;
 
-use super::world::{Decision, Mistake, Run, SearchResult, Task, Variant};
+use super::world::{Decision, Mistake, Run, Sample, SearchResult, Task};
+use crate::shorten::{Choices, shorten};
 use crate::step::calls::guarded_in;
 use clients::Clients;
 pub(super) use identity::{FENCING, LINEAGE};
@@ -108,19 +110,43 @@ fn sample(task: Task<'_>, runs: usize, probes: &[&'static str], run: fn(&mut Clu
         samples: "runs with wrong, hung, rolled-back or foreign servers",
         ..SearchResult::default()
     };
-    for seed in 0..runs {
-        if let Some(reason) = task.must_end(0) {
-            return SearchResult { incomplete: Some(reason), ..after(seed) };
-        }
-        let mut cluster = Cluster::new(seed as u64, task.variant());
+    let take = |seed: u64, number: u64, kept: Option<&[i64]>| {
+        let mut cluster =
+            Cluster::new(Surroundings::new((seed, number), task.variant(), Choices::keeping(kept)));
         if let Err(panic) = guarded_in("a sampled run of spec/src/integrity", || run(&mut cluster)) {
             cluster.around.oracle.fail_always(Run::fault_of(&panic));
         }
-        let Surroundings { setting, oracle, .. } = cluster.around;
+        cluster.around
+    };
+    let told = |sample: Sample| {
+        let Surroundings { setting, oracle, .. } = take(sample.seed, sample.number, Some(&sample.kept));
+        let setting = format!("Sampled run {} of seed {}. {setting}", sample.number, sample.seed);
+        oracle.violation.map(|(fault, steps)| Run {
+            setting,
+            steps,
+            fault,
+            sample: Some(sample),
+            ..Run::default()
+        })
+    };
+    if let Some(sample) = task.only {
+        return SearchResult { run: told(sample.clone()), ..after(1) };
+    }
+    for (taken, number) in (0..runs).zip(0..) {
+        if let Some(reason) = task.must_end(0) {
+            return SearchResult { incomplete: Some(reason), ..after(taken) };
+        }
+        let Surroundings { oracle, choices, .. } = take(task.seed, number, None);
         unreached.retain(|probe| !oracle.reached.contains(probe));
         if let Some((fault, steps)) = oracle.violation {
-            let run = Some(Run { setting: format!("Sampled run {seed}. {setting}"), steps, fault });
-            return SearchResult { run, ..after(seed + 1) };
+            let kept = shorten(choices.taken, |kept| {
+                let Surroundings { oracle, choices, .. } = take(task.seed, number, Some(kept));
+                oracle
+                    .violation
+                    .filter(|it| it.0 == fault && it.1.len() <= steps.len())
+                    .map(|_| choices.taken)
+            });
+            return SearchResult { run: told(Sample { seed: task.seed, number, kept }), ..after(taken + 1) };
         }
     }
     SearchResult { unreached, ..after(runs) }
@@ -135,19 +161,19 @@ struct Cluster {
 }
 
 impl Cluster {
-    fn new(seed: u64, variant: Variant) -> Self {
-        let around = Surroundings::new(seed, variant);
+    fn new(around: Surroundings) -> Self {
         let servers = (0..around.setting.servers).map(|id| Server::new(ServerId(id))).collect();
         Self { servers, leftovers: Vec::new(), clients: Clients::default(), around }
     }
 
     fn tick(&mut self) {
         self.around.now += 1;
+        self.clients.tick(&mut self.servers, &mut self.around);
         for (from, to, packet) in self.around.take_arrived() {
             self.deliver(from, to, packet);
         }
         self.with_leftovers(Server::tick);
-        self.clients.tick(&mut self.servers, &mut self.around);
         self.servers.iter_mut().for_each(|server| server.tick(&mut self.around));
+        self.around.draw_anew();
     }
 }

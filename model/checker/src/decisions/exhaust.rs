@@ -1,5 +1,6 @@
 //! stateright's checker on a [`World`], state by state. The world's type is erased, so that the checker is compiled once for all.
 
+use std::fmt::Debug;
 use std::hash::{Hash, Hasher};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -21,7 +22,7 @@ pub(super) fn explore<W: World>(task: Task<'_>) -> SearchResult {
     search(task, &initial, &W::PROBES.iter().map(|&(name, _)| name).collect::<Vec<_>>())
 }
 
-trait AnyWorld: ToString + Send + Sync {
+trait AnyWorld: Debug + ToString + Send + Sync {
     /// Adds each possible step of the state that has this world.
     fn steps(&self, state: &State, variant: Variant, steps: &mut Vec<Step>);
     /// The action at this place, in words.
@@ -132,7 +133,7 @@ fn search(task: Task<'_>, initial: &dyn Fn() -> Vec<State>, probes: &[&'static s
         Ok(initial) => initial,
         Err(panic) => {
             let run =
-                Run { setting: "The model begins.".into(), steps: Vec::new(), fault: Run::fault_of(&panic) };
+                Run { setting: "The model begins.".into(), fault: Run::fault_of(&panic), ..Run::default() };
             return SearchResult { run: Some(run), ..SearchResult::default() };
         }
     };
@@ -157,7 +158,8 @@ fn search(task: Task<'_>, initial: &dyn Fn() -> Vec<State>, probes: &[&'static s
         let (fault, path) = (path.last_state().fault.unwrap_or_default(), path.into_vec());
         let steps =
             path.iter().filter_map(|(state, step)| Some(state.world.told(step.as_ref()?.0))).collect();
-        Run { setting: path[0].0.world.to_string(), steps, fault }
+        let states = path[1..].iter().map(|(state, _)| format!("{:?}", state.world)).collect();
+        Run { setting: path[0].0.world.to_string(), steps, states, fault, sample: None }
     });
     let (incomplete, reached) = (incomplete.into_inner(), checker.model().reached.load(Ordering::Relaxed));
     let is_whole = run.is_none() && incomplete.is_none();

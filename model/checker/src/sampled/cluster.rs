@@ -2,14 +2,18 @@
 
 use std::collections::BTreeMap;
 
+use foldhash::HashSet;
+use serde::{Deserialize, Serialize};
 use spec::internal::assertions::Violation;
 use spec::internal::checkpoint;
 use spec::{
-    Config, Durable, Effect, Effects, Input, LocalTime, Message, Record, Replica, Role, ServerId, Snapshot,
-    Timer, When,
+    Config, Durable, Effect, Effects, Input, LocalTime, Message, Record, Replica, Role, ServerId, ServerSet,
+    Snapshot, Span, Timer, When,
 };
 
+use super::Judging;
 use super::event::{Event, Step, continues};
+use super::loss::Loss;
 use super::setting::{Setting, TERM, up_to};
 use crate::random::Random;
 use crate::scope::Value;
@@ -20,14 +24,25 @@ use crate::variants::rules::Recording;
 
 /// No run needs a tenth of so many events.
 const EVENTS_MAX: u64 = 1_000_000;
+/// Nor does any server send itself a tenth of so many messages in one instant.
+const OWN_MESSAGES_MAX: u32 = 5_000;
 /// A twin is made anew after about so many steps.
 const TWIN_STEPS: usize = 16;
+/// A twin's clock shows so much more. The model's searches shift the time too.
+const TWIN_SHIFT: Span = Span(-4_000_000_007);
 /// The longest that a link or a disk takes once the faults are over.
 const CALM_LAG: i64 = 4;
 const MILLION: i64 = 1_000_000;
 
 /// An event's time, and its number.
 type Due = (i64, u64);
+
+/// What a clock shows at time 0, and how many millionths it gains.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) struct Clock {
+    pub(super) offset: i64,
+    pub(super) drift: i64,
+}
 
 struct Server {
     replica: Replica<Value, Recording>,
@@ -40,9 +55,10 @@ struct Server {
     held: Vec<(ServerId, Message<Value>)>,
     snapshot: Snapshot,
     timers: [Due; TIMERS.len()],
-    /// What its clock shows at time 0, and how many millionths that clock gains.
-    offset: i64,
-    drift: i64,
+    /// How far its clock has jumped.
+    leapt: i64,
+    /// By receiver.
+    losses: Vec<Loss>,
     /// Inwards and outwards.
     cut_until: [i64; 2],
     /// How long all messages of the present step take to get here, if they travel together.
@@ -56,6 +72,16 @@ pub(super) struct Cluster<'a> {
     /// Whether disks, timers and links that are not cut take no time, and nothing is lost.
     pub(super) is_instant: bool,
     servers: Vec<Server>,
+    pub(super) clocks: Vec<Clock>,
+    /// The servers that are down for good.
+    pub(super) stopped: ServerSet,
+    /// While a script decides what arrives, nothing travels: this has each message that was sent, with its receiver.
+    pub(super) posted: Option<HashSet<(ServerId, Input<Value>)>>,
+    /// The step that is being taken, which remains if the handlers panic.
+    pub(super) unfinished: Option<Step>,
+    shows_states: bool,
+    /// How many messages servers have sent themselves since the time last changed.
+    own_messages: u32,
     queue: BTreeMap<Due, (ServerId, Event)>,
     events: u64,
     /// The longest delay of links and disks that are not timely.
@@ -70,14 +96,17 @@ pub(super) struct Cluster<'a> {
 
 impl<'a> Cluster<'a> {
     /// New servers, two grant terms before time 0.
-    pub(super) fn new(setting: &'a Setting, rules: RuleSet, mut random: Random) -> Self {
+    pub(super) fn new(
+        setting: &'a Setting,
+        Judging { rules, shows_states, .. }: Judging<'_>,
+        mut random: Random,
+    ) -> Self {
         let (config, now) = (&setting.config, -2 * setting.config.grant_term.0);
         let (lag, loses_one_in) = (setting.lag, random.pick(&[5, 10, 100]));
         let server = |me: ServerId| {
             let (own, effects) =
                 (Config { me, joins: me.0 >= config.servers, ..config.clone() }, &mut Effects::new());
             let replica = Replica::start(own, Recording(rules), Durable::default(), LocalTime(now), effects);
-            let drift_max = if me == setting.leader() { 0 } else { i64::from(config.drift_ppm) };
             Server {
                 replica: replica.expect("the setting is valid"),
                 log: Vec::new(),
@@ -88,18 +117,32 @@ impl<'a> Cluster<'a> {
                 timers: Default::default(),
                 twin: None,
                 delay: 0,
-                offset: random.time_up_to(drift_max),
-                drift: up_to(2 * drift_max, &mut random) - drift_max,
+                leapt: 0,
+                losses: vec![Loss::default(); setting.servers.into()],
                 cut_until: [now; 2],
             }
         };
-        let servers = setting.servers().map(server).collect();
+        let clock = |me: ServerId| {
+            let drift_max = if me == setting.leader() { 0 } else { i64::from(config.drift_ppm) };
+            Clock {
+                offset: random.time_up_to(drift_max),
+                drift: up_to(2 * drift_max, &mut random) - drift_max,
+            }
+        };
+        let (servers, clocks) =
+            (setting.servers().map(server).collect(), setting.servers().map(clock).collect());
         Self {
             setting,
             random,
             now,
             is_instant: true,
             servers,
+            clocks,
+            stopped: ServerSet::EMPTY,
+            posted: None,
+            unfinished: None,
+            shows_states,
+            own_messages: 0,
             queue: BTreeMap::new(),
             events: 0,
             lag,
@@ -109,22 +152,38 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    /// Starts all servers at time 0, with their timers.
+    /// Starts all servers at time 0, with their timers. A new server does nothing else at its start.
     pub(super) fn start(&mut self) {
-        (self.now, self.is_instant) = (0, false);
-        self.setting.servers().for_each(|server| _ = self.schedule(0, server, Event::Restart));
+        self.is_instant = false;
+        self.setting.servers().for_each(|server| _ = self.take(0, server, Event::Restart));
     }
 
     /// From now on links and disks are fast, and only a cut link loses messages.
     pub(super) fn calm_down(&mut self) {
         (self.lag, self.loses_one_in) = (CALM_LAG, usize::MAX);
+        self.servers.iter_mut().for_each(|it| it.losses.fill(Loss::default()));
     }
 
-    /// Any server, but mostly one that takes itself for the leader.
+    /// Replaces the lasting loss of a link.
+    pub(super) fn lose(&mut self, from: ServerId, to: ServerId, loss: Loss) {
+        self.servers[usize::from(from.0)].losses[usize::from(to.0)] = loss;
+    }
+
+    /// Loses the messages of a server that are on their way to others.
+    pub(super) fn lose_messages_of(&mut self, server: ServerId) {
+        self.queue.retain(|_, (to, event)| {
+            *to == server || !matches!(event, Event::Input(Input::Receive { from, .. }) if *from == server)
+        });
+    }
+
+    pub(super) fn running(&self) -> impl Iterator<Item = ServerId> + use<> {
+        self.setting.servers().collect::<ServerSet>().without(self.stopped).iter()
+    }
+
+    /// Any running server, but mostly one that takes itself for the leader.
     pub(super) fn likely_leader(&mut self) -> ServerId {
-        let leaders =
-            self.setting.servers().filter(|&it| matches!(self.replica(it).role(), Role::Leading(_)));
-        let favoured: Vec<_> = leaders.flat_map(|it| [it; 8]).chain(self.setting.servers()).collect();
+        let leaders = self.running().filter(|&it| matches!(self.replica(it).role(), Role::Leading(_)));
+        let favoured: Vec<_> = leaders.flat_map(|it| [it; 8]).chain(self.running()).collect();
         self.random.pick(&favoured)
     }
 
@@ -138,13 +197,15 @@ impl<'a> Cluster<'a> {
 
     /// What a server's clock shows at a time of the run.
     pub(super) fn clock(&self, server: ServerId, time: i64) -> LocalTime {
-        let Server { offset, drift, .. } = self.servers[usize::from(server.0)];
-        LocalTime(offset + time + time * drift / MILLION)
+        let Clock { offset, drift } = self.clocks[usize::from(server.0)];
+        LocalTime(offset + self.servers[usize::from(server.0)].leapt + time + time * drift / MILLION)
     }
 
     pub(super) fn schedule(&mut self, at: i64, server: ServerId, event: Event) -> Due {
         self.events += 1;
-        self.queue.insert((at, self.events), (server, event));
+        if !self.stopped.contains(server) {
+            self.queue.insert((at, self.events), (server, event));
+        }
         (at, self.events)
     }
 
@@ -176,7 +237,9 @@ impl<'a> Cluster<'a> {
 
     /// When the next event is due. An error if the servers never come to rest.
     pub(super) fn next_time(&self) -> Result<Option<i64>, String> {
-        if self.events > EVENTS_MAX {
+        if self.own_messages > OWN_MESSAGES_MAX {
+            return Err("a server answers itself without end".into());
+        } else if self.events > EVENTS_MAX {
             return Err("the servers answer each other without end".into());
         }
         Ok(self.queue.keys().next().map(|&(at, _)| at))
@@ -185,23 +248,39 @@ impl<'a> Cluster<'a> {
     /// Lets the next event happen.
     pub(super) fn step(&mut self) -> Option<Step> {
         let ((at, _), (id, event)) = self.queue.pop_first()?;
+        (self.own_messages, self.now) = (if at > self.now { 0 } else { self.own_messages }, at.max(self.now));
+        let event = self.gather(id, event);
+        Some(self.take(self.now, id, event))
+    }
+
+    /// Lets an event happen that was not scheduled.
+    pub(super) fn take(&mut self, at: i64, id: ServerId, event: Event) -> Step {
         self.now = at;
-        let (now, event) = (self.clock(id, at), self.gather(id, event));
-        let mut effects = self.give(id, &event, now);
-        let server = &mut self.servers[usize::from(id.0)];
-        match &event {
+        let (now, step) =
+            (self.clock(id, at), Step { at, server: id, event, effects: Vec::new(), state: String::new() });
+        let mut effects = self.give(&step, now);
+        let (server, event) = (&mut self.servers[usize::from(id.0)], &step.event);
+        match event {
             Event::Input(_) | Event::Batch(_) | Event::Compact => {}
-            Event::Leap => server.offset += self.setting.config.grant_term.0,
+            Event::Stop => {
+                self.stopped.insert(id);
+                self.queue.retain(|_, (at, _)| *at != id);
+            }
+            Event::Leap => server.leapt += self.setting.config.grant_term.0,
             Event::Cut { outwards, until } => server.cut_until[usize::from(*outwards)] = *until,
             Event::Flush => {
                 server.log.extend_from_slice(&server.unwritten);
                 server.unwritten.drain(..).for_each(|record| server.disk.apply(record));
+                assert!(
+                    !self.setting.compares || server.disk == *server.replica.durable(),
+                    "the records that a server has written do not give its durable state"
+                );
                 std::mem::take(&mut server.held)
                     .into_iter()
                     .for_each(|(to, message)| self.send(id, to, message));
             }
             Event::Restart | Event::Wipe | Event::Damage { .. } => {
-                if let Event::Damage { snapshot } = event {
+                if let Event::Damage { snapshot } = *event {
                     let up_to = server.disk.history.last();
                     if snapshot {
                         server.disk = checkpoint::without_snapshot(&server.log);
@@ -221,7 +300,20 @@ impl<'a> Cluster<'a> {
         }
         let effects: Vec<_> = effects.drain().collect();
         effects.iter().for_each(|effect| self.carry_out(id, effect.clone()));
-        Some(Step { at, server: id, event, effects })
+        self.unfinished = None;
+        let state = if self.shows_states { self.state_of(id) } else { String::new() };
+        Step { effects, state, ..step }
+    }
+
+    fn state_of(&self, server: ServerId) -> String {
+        let (replica, has_lease) =
+            (self.replica(server), self.replica(server).holds_lease(self.clock(server, self.now)));
+        let voters: Vec<_> = replica.epoch().membership.voters.iter().map(|it| it.0).collect();
+        format!(
+            "{replica:?}, epoch {} with the voters {voters:?}{}",
+            replica.epoch().name,
+            if has_lease { ", holds a lease" } else { "" }
+        )
     }
 
     /// In a run with batches, adds the inputs that have arrived with this event and continue it.
@@ -242,21 +334,32 @@ impl<'a> Cluster<'a> {
         if inputs.len() == 1 { Event::Input(inputs.remove(0)) } else { Event::Batch(inputs) }
     }
 
-    /// Gives an event to a server's handlers, and to those of its twin.
-    fn give(&mut self, id: ServerId, event: &Event, now: LocalTime) -> Effects<Value> {
-        let Server { replica, twin, .. } = &mut self.servers[usize::from(id.0)];
-        if self.random.one_in(TWIN_STEPS) {
-            twin::demand(twin.take().is_none_or(|twin| twin == *replica));
-        }
-        self.has_unequal_batch |= event.is_unequal_batch(replica, now);
-        let expected = event.give(twin.get_or_insert_with(|| twin::of(replica)), now);
+    /// Gives an event to a server's handlers, and to those of its twin. That has also forgotten what has expired.
+    fn give(&mut self, step @ Step { event, .. }: &Step, now: LocalTime) -> Effects<Value> {
+        self.unfinished = Some(step.clone());
+        let Server { replica, twin, .. } = &mut self.servers[usize::from(step.server.0)];
+        let expected = self.setting.compares.then(|| {
+            let shifted = |mut replica: Replica<Value, Recording>, by: Span| {
+                replica.shift_time(by);
+                replica.forget_expired(now + TWIN_SHIFT);
+                replica
+            };
+            if self.random.one_in(TWIN_STEPS) {
+                twin::demand(
+                    twin.take()
+                        .is_none_or(|twin| shifted(twin, Span::ZERO) == shifted(replica.clone(), TWIN_SHIFT)),
+                );
+            }
+            self.has_unequal_batch |= event.is_unequal_batch(replica, now);
+            event.give(twin.get_or_insert_with(|| shifted(twin::of(replica), TWIN_SHIFT)), now + TWIN_SHIFT)
+        });
         let allowed = event.allowed(replica);
         let effects = event.give(replica, now);
         let violation = allowed.map_or_else(Some, |it| it.check(replica, now, effects.as_slice()));
         // A guard stops a variant before its harm, which the run is to show.
         self.failed_assertion =
             violation.filter(|it| !is_guard(*it) || replica.rules().0 == RuleSet::default());
-        twin::demand(effects == expected);
+        twin::demand(expected.is_none_or(|it| it == effects));
         effects
     }
 
@@ -291,12 +394,12 @@ impl<'a> Cluster<'a> {
                 let due = self.schedule(at, id, Event::Input(Input::Timeout(timer)));
                 self.servers[usize::from(id.0)].timers[timer as usize] = due;
             }
-            Effect::Fetch { from, .. } => {
+            Effect::Fetch { from, .. } if self.posted.is_none() && !self.stopped.contains(from) => {
                 let (at, snapshot) =
                     (self.within(self.lag), twin::read_again(&self.servers[usize::from(from.0)].snapshot));
                 self.schedule(at, id, Event::Input(Input::Install(snapshot)));
             }
-            Effect::Deliver(_) => {}
+            Effect::Fetch { .. } | Effect::Deliver(_) => {}
         }
     }
 
@@ -310,7 +413,21 @@ impl<'a> Cluster<'a> {
         let [sender, receiver] = [from, to].map(|it| &self.servers[usize::from(it.0)]);
         let cut_for = (sender.cut_until[1].max(receiver.cut_until[0]) - self.now).max(0);
         let together = self.setting.batches.then_some(self.now + receiver.delay);
-        let event = Event::Input(Input::Receive { from, incarnation: sender.disk.incarnation, message });
+        let is_hit = from != to && sender.losses[usize::from(to.0)].hits(&message);
+        let input = Input::Receive { from, incarnation: sender.disk.incarnation, message };
+        if let Some(posted) = &mut self.posted {
+            posted.insert((to, input));
+            return;
+        }
+        let event = Event::Input(input);
+        if is_hit {
+            let returns_at = self.random.one_in(12).then(|| self.now + self.random.time_up_to(12 * TERM.0));
+            return returns_at
+                .into_iter()
+                .zip([event])
+                .for_each(|(at, event)| _ = self.schedule(at, to, event));
+        }
+        self.own_messages += u32::from(from == to);
         if self.random.one_in(20) {
             let late_copy = self.now + cut_for + self.random.time_up_to(2 * TERM.0);
             self.schedule(late_copy, to, event.clone());

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use serde::{Deserialize, Serialize};
 use spec::internal::assertions::{Allowed, Violation};
 use spec::internal::{Batch, equals_its_inputs, equals_its_reads, step_batch, step_reads};
 use spec::{Delivery, Effect, Effects, Input, LocalTime, Message, ReadId, Record, Replica, ServerId};
@@ -10,7 +11,8 @@ use crate::scope::Value;
 use crate::variants::rules::Recording;
 
 /// Something that happens at one server.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Event {
     /// The handlers get an input.
     Input(Input<Value>),
@@ -26,6 +28,8 @@ pub enum Event {
     Wipe,
     /// The server restarts without its open votes, and perhaps without its snapshot.
     Damage { snapshot: bool },
+    /// The server goes down for good.
+    Stop,
     /// The server's clock jumps ahead by a grant term.
     Leap,
     /// Until this time no message gets out of the server, or else none gets in. Each is lost, or waits until then.
@@ -97,12 +101,15 @@ fn batch(inputs: &[Input<Value>]) -> Result<Batch<Value>, Range<ReadId>> {
 }
 
 /// An event, and what the handlers did about it.
+#[derive(Clone)]
 pub struct Step {
     /// The time of the run.
     pub at: i64,
     pub server: ServerId,
     pub event: Event,
     pub effects: Vec<Effect<Value>>,
+    /// The server afterwards, in words, if the run shows states.
+    pub state: String,
 }
 
 impl Step {

@@ -1,5 +1,6 @@
 //! The parameters of one run: its servers, its settings, and how slow its links and disks may be.
 
+use serde::{Deserialize, Serialize};
 use spec::internal::timely_limit;
 use spec::{Config, Phase, ServerId, ServerSet, Span};
 
@@ -12,6 +13,7 @@ use crate::system::quorums::is_quorum;
 pub(super) const TERM: Span = Span(300);
 
 /// The parameters of one run.
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Setting {
     /// The founders, and any servers that may join.
     pub servers: u8,
@@ -31,6 +33,10 @@ pub struct Setting {
     pub(super) own_late: bool,
     /// Whether inputs that arrive together are taken as one batch.
     pub(super) batches: bool,
+    /// Whether each server has a twin, and each batch is compared with its single inputs. That takes most of a run's time.
+    pub(super) compares: bool,
+    /// Whether disks fail. No server is then a quorum alone, and no quorum needs all.
+    pub(super) disks_fail: bool,
 }
 
 impl Setting {
@@ -56,6 +62,8 @@ impl Setting {
             lag: 0,
             own_late,
             batches: false,
+            compares: true,
+            disks_fail: true,
         };
         match kind {
             Kind::TimelyQuorum => it.with_timely_quorum(random),
@@ -80,8 +88,12 @@ impl Setting {
 
     fn with_small_limits(mut self, random: &mut Random) -> Self {
         let config = &mut self.config;
-        if random.one_in(3) {
+        if random.one_in(2) {
             (config.lease_term, config.grant_term) = (Span::ZERO, Span::ZERO);
+        }
+        let disks_fail = random.one_in(2);
+        if !disks_fail && random.one_in(3) {
+            (config.phase1_quorum, config.phase2_quorum) = any_quorums(config.servers, random);
         }
         let mut small = || random.one_in(3).then(|| 1 + random.up_to(7));
         let [window, window_values, list_values, ahead, waiting] = [(); 5].map(|()| small());
@@ -96,8 +108,30 @@ impl Setting {
             lateness: random.pick(&[0, 10]),
             lag: random.pick(&[4, 12, 40]),
             batches: !random.one_in(3),
+            compares: random.one_in(8),
+            disks_fail,
             ..self
         }
+    }
+
+    /// Whether a setting from a file is one that a long run could have.
+    pub(super) fn is_possible(&self) -> bool {
+        let Config {
+            lease_term,
+            grant_term,
+            renew_interval,
+            retry_interval,
+            election_timeout,
+            election_spread,
+            ..
+        } = self.config;
+        let spans =
+            [lease_term, grant_term, renew_interval, retry_interval, election_timeout, election_spread]
+                .map(|it| it.0);
+        self.config.validate().is_ok()
+            && (self.config.servers..=7).contains(&self.servers)
+            && self.timely.is_empty()
+            && spans.iter().chain(&[self.lag, self.lateness]).all(|it| (0..100 * TERM.0).contains(it))
     }
 
     /// The server that must stay the leader, if there is a timely quorum.
@@ -108,6 +142,12 @@ impl Setting {
     pub(super) fn servers(&self) -> impl Iterator<Item = ServerId> + use<> {
         (0..self.servers).map(ServerId)
     }
+}
+
+/// Sizes for the quorums of both phases, which just overlap.
+pub(super) fn any_quorums(voters: u8, random: &mut Random) -> (u8, u8) {
+    let phase1 = 1 + random.up_to(voters - 1);
+    (phase1, voters + 1 - phase1)
 }
 
 /// A time from zero to `most`, and often one of these two.

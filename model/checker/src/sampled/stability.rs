@@ -11,10 +11,9 @@ mod refinement;
 mod schedule;
 mod structure;
 
-use super::Fault;
 use super::cluster::Cluster;
-use super::event::Step;
 use super::setting::TERM;
+use super::{Fault, Run};
 use crate::system::properties::{REFINEMENT, STABLE_LEADER};
 use claims::Claims;
 use refinement::Refinement;
@@ -22,27 +21,28 @@ use refinement::Refinement;
 /// When a run ends.
 const END: i64 = 4 * TERM.0;
 
-/// Runs a new cluster, and adds its steps to `steps`. Harm is told in preference to an earlier step that the machine refuses.
-pub(super) fn judge(mut cluster: Cluster<'_>, skipped: &[&str], steps: &mut Vec<Step>) -> Result<(), Fault> {
+/// Runs a new cluster, and adds its steps to `run`. Harm is told in preference to an earlier step that the machine refuses.
+pub(super) fn judge(cluster: &mut Cluster<'_>, skipped: &[&str], run: &mut Run) -> Result<(), Fault> {
+    let Run { steps, choices, .. } = run;
     let harm = |why: String| (STABLE_LEADER, why);
-    schedule::elect(&mut cluster).map_err(harm)?;
-    schedule::plan(&mut cluster, END);
-    let mut claims = Claims::new(&cluster);
-    let machine = (!skipped.contains(&REFINEMENT)).then(|| Refinement::new(&cluster));
+    schedule::elect(cluster).map_err(harm)?;
+    schedule::plan(cluster, END, choices);
+    let mut claims = Claims::new(cluster);
+    let machine = (!skipped.contains(&REFINEMENT)).then(|| Refinement::new(cluster));
     let mut machine = machine.transpose().map_err(|why| (0, why));
     while let Some(at) = cluster.next_time().map_err(harm)?.filter(|&at| at <= END) {
-        claims.until(at, &cluster).map_err(harm)?;
+        claims.until(at, cluster).map_err(harm)?;
         let Some(step) = cluster.step() else { break };
         if let Ok(Some(refinement)) = &mut machine
-            && let Err(why) = refinement.follow(&step, &cluster)
+            && let Err(why) = refinement.follow(&step, cluster)
         {
             machine = Err((steps.len() + 1, why));
         }
-        let verdict = claims.after(&step, &cluster);
+        let verdict = claims.after(&step, cluster);
         steps.push(step);
         verdict.map_err(harm)?;
     }
-    claims.until(END, &cluster).map_err(harm)?;
+    claims.until(END, cluster).map_err(harm)?;
     machine.map(drop).map_err(|(taken, why)| {
         steps.truncate(taken);
         (REFINEMENT, why)

@@ -1,7 +1,7 @@
 //! Timed runs: samples of scopes that are far too large to exhaust. Messages take time and timers fire when they are due, so a run
 //! fills many slots between its faults. Each step is one of the model's, and is judged like those of a search.
 
-mod scope;
+pub(super) mod scope;
 
 use std::ops::ControlFlow;
 

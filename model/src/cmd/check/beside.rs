@@ -1,7 +1,7 @@
 //! What the default check and `--all` do beside their scopes: sampled runs, and the models of the small handlers.
 //!
 //! Timed runs and small models come before the scopes, because they fail soonest. The other runs come last: a scope tells the same bug
-//! by a shorter run, which the Explorer can show.
+//! by a shorter run.
 
 use std::sync::atomic::AtomicBool;
 
@@ -18,7 +18,7 @@ use crate::cmd::skip::Skipped;
 
 /// How many runs of each kind the default check samples, and how many `--all`.
 const TIMED_RUNS: [u64; 2] = [300, 10_000];
-const LONG_RUNS: [u64; 2] = [200, 4_000];
+const LONG_RUNS: [u64; 2] = [1_600, 32_000];
 const TIMELY_RUNS: [u64; 2] = [100, 4_000];
 
 /// The parts that have run so far.
@@ -49,14 +49,14 @@ impl<'a> Beside<'a> {
         Ok(())
     }
 
-    pub(super) fn explore_small_models(&mut self) {
-        self.decisions = Some(Verdicts::explore(self.request, self.stop));
+    pub(super) fn explore_small_models(&mut self, place: Option<&Place>) {
+        self.decisions = Some(Verdicts::explore(self.request, 0, self.stop).saved(place));
     }
 
-    pub(super) fn sample_by_value(&mut self) {
+    pub(super) fn sample_by_value(&mut self, place: Option<&Place>) {
         let &mut Self { request, skipped, stop, all, .. } = self;
         let sample = |kind: Kind, runs: [u64; 2]| {
-            simulate::sample_by_value(kind, runs[usize::from(all)], request, skipped, stop)
+            simulate::sample_by_value(kind, runs[usize::from(all)], request, skipped, stop, place)
         };
         self.sampled.push(("sampled_long", sample(Kind::Long, LONG_RUNS)));
         if skipped.names().all(|name| name != STABLE_LEADER) {

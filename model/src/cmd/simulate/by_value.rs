@@ -1,29 +1,31 @@
 //! `model simulate --long` and `--timely-quorum`. Their replicas run by value and intern nothing, so they need no processes.
 
 use std::ops::Range;
+use std::path::PathBuf;
 
 use model::exit::Exit;
-use model::internal::{step, story};
+use model::internal::{Recorded, Source, step};
 use model::proof::prove::parallel;
-use model::tell::report::grouped;
+use model::tell::report::{again, grouped};
 use model::variants::Description;
-use model_checker::internal::sampled::{Event, Kind, Run};
-use model_checker::internal::{Random, RuleSet};
+use model_checker::internal::RuleSet;
+use model_checker::internal::sampled::{Course, Event, Judging, Kind, Run};
 use serde_json::{Value, json};
 
 use super::Sampled;
 use crate::cmd::program;
+use crate::cmd::save::Place;
 use crate::cmd::skip::Skipped;
 
 /// How many runs each thread takes before their results are looked at.
-const RUNS_AT_ONCE: usize = 50;
+const RUNS_AT_ONCE: usize = 100;
 
 /// What is kept of one run.
 struct Tally {
     steps: usize,
     batches: usize,
     view_changes: usize,
-    failure: Option<(String, Value)>,
+    has_failed: bool,
 }
 
 /// Which runs to take.
@@ -33,31 +35,35 @@ pub(super) struct Runs<'a> {
     pub(super) numbers: Range<u64>,
     pub(super) variant: Option<&'static Description>,
     pub(super) skipped: &'a Skipped,
+    /// Where a failing run is saved.
+    pub(super) place: Option<&'a Place>,
 }
 
 impl Runs<'_> {
     /// Takes the runs until one fails, or until `stop` gives the exit code to end with.
     pub(super) fn sample(&self, threads: usize, stop: impl Fn() -> Option<Exit> + Sync) -> Sampled {
-        let rules = self.variant.map(RuleSet::from).unwrap_or_default();
         let skipped: Vec<_> = self.skipped.names().collect();
+        let judging = Judging {
+            rules: self.variant.map(RuleSet::from).unwrap_or_default(),
+            skipped: &skipped,
+            shows_states: false,
+        };
         let (mut runs, mut steps, mut batches, mut view_changes) = (0, 0, 0, 0);
         let (mut stopped, mut failure) = (None, None);
         let take = |&number: &u64| match stop() {
             Some(exit) => Err(exit),
-            None => {
-                Ok(self.tally(number, &Run::take(self.kind, rules, Random::new(self.seed, number), &skipped)))
-            }
+            None => Ok(Tally::of(&Run::take(&self.course(number), judging))),
         };
         let mut numbers = self.numbers.clone();
         // The runs are counted in their order, so that the result is the same for any number of threads.
         'runs: while !numbers.is_empty() {
             let next: Vec<_> = numbers.by_ref().take(RUNS_AT_ONCE * threads.max(1)).collect();
-            for taken in parallel(&next, threads, take) {
+            for (&number, taken) in next.iter().zip(parallel(&next, threads, take)) {
                 let Ok(tally) = taken.map_err(|exit| stopped = Some(exit)) else { break 'runs };
                 (runs, steps) = (runs + 1, steps + tally.steps);
                 (batches, view_changes) = (batches + tally.batches, view_changes + tally.view_changes);
-                failure = tally.failure;
-                if failure.is_some() {
+                if tally.has_failed {
+                    failure = self.failure(number, judging);
                     break 'runs;
                 }
             }
@@ -108,27 +114,39 @@ impl Runs<'_> {
         if self.kind == Kind::Long { "--long" } else { "--timely-quorum" }
     }
 
-    fn tally(&self, number: u64, run: &Run) -> Tally {
-        let steps = || run.steps.iter();
-        Tally {
-            steps: run.steps.len(),
-            batches: steps().filter(|it| matches!(it.event, Event::Batch(_))).count(),
-            view_changes: steps()
-                .filter(|it| run.setting.timely.contains(it.server) && it.attempts())
-                .count(),
-            failure: self.failure(number, run),
-        }
+    fn course(&self, number: u64) -> Course {
+        Course::Drawn { kind: self.kind, seed: self.seed, number, kept: None }
     }
 
-    /// A run that has failed, as text and as JSON.
-    fn failure(&self, number: u64, run: &Run) -> Option<(String, Value)> {
-        let (property, why) = run.fault.as_ref()?;
+    fn recorded(&self, course: Course) -> Option<Recorded> {
+        let source = Source::Replicas { course, skipped: self.skipped.names().map(String::from).collect() };
+        Recorded::take(source, self.variant.map(|it| it.name)).ok()
+    }
+
+    /// Saves the first run, and returns its file.
+    pub(super) fn save_first(&self) -> Option<PathBuf> {
+        self.place?.record(&self.recorded(self.course(self.numbers.start))?)
+    }
+
+    /// Shortens and saves a run that has failed. Returns it as text and as JSON.
+    fn failure(&self, number: u64, judging: Judging<'_>) -> Option<(String, Value)> {
+        let run = Run::take(&self.course(number), judging);
+        let ((property, why), short) =
+            (run.fault.as_ref()?, self.recorded(run.shortened(&self.course(number), judging))?);
+        let file = self.place.and_then(|place| place.record(&short));
         let options =
             self.variant.map(|it| format!("--variant={}", it.name)).into_iter().chain(self.skipped.options());
+        let enough = if short.steps.len() < run.steps.len() {
+            format!(", of which {} are enough", short.steps.len())
+        } else {
+            String::new()
+        };
         let text = format!(
-            "\n'{property}' is violated in sampled run {number}.\n{}\nWhy: {why}.\n\n\
-             The whole run:  {} simulate {} --seed={} --first={number} --walks=1 {}--json\n",
-            story(run),
+            "\n'{property}' is violated in sampled run {number}, after {} steps{enough}.\n{}{}\
+             The whole run:             {} simulate {} --seed={} --first={number} --walks=1 {}--json\n",
+            run.steps.len(),
+            short.story(),
+            file.as_ref().map_or("\n".into(), |file| again(&program(), file)),
             program(),
             self.option(),
             self.seed,
@@ -136,9 +154,29 @@ impl Runs<'_> {
         );
         let steps: Vec<_> =
             run.steps.iter().map(|it| format!("at {}: {}", it.at, step(it).join("; "))).collect();
-        Some((
-            text,
-            json!({"walk": number, "property": property, "steps": steps.len(), "counterexample": steps, "why": why}),
-        ))
+        let json = json!({
+            "walk": number,
+            "property": property,
+            "steps": steps.len(),
+            "counterexample": steps,
+            "why": why,
+            "shortened_steps": short.steps.len(),
+            "file": file,
+        });
+        Some((text, json))
+    }
+}
+
+impl Tally {
+    fn of(run: &Run) -> Self {
+        let steps = || run.steps.iter();
+        Self {
+            steps: run.steps.len(),
+            batches: steps().filter(|it| matches!(it.event, Event::Batch(_))).count(),
+            view_changes: steps()
+                .filter(|it| run.setting.timely.contains(it.server) && it.attempts())
+                .count(),
+            has_failed: run.fault.is_some(),
+        }
     }
 }

@@ -5,6 +5,8 @@
 //! visits, which is too slow for a whole scope. So *Run to completion* starts stateright's breadth-first checker instead, and a
 //! property is shown as holding only when that has visited every state.
 
+use std::fmt::Debug;
+use std::hash::Hash;
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::sync::atomic::Ordering;
@@ -88,15 +90,8 @@ impl Behind {
     /// # Errors
     /// If no address can be bound.
     pub(super) fn start(request: Request, judge: &System, run: &Steps) -> Result<Self, Error> {
-        let address = spare()?;
-        let model = narrated(System::new(&request.scopes[0], request.variant, request.reductions).into());
-        let explorer = thread::spawn(move || drop(model.checker().serve(address)));
-        while let Err(error) = TcpStream::connect(address) {
-            if explorer.is_finished() {
-                return Err(Error::Address(address, error));
-            }
-            thread::sleep(Duration::from_millis(5));
-        }
+        let address =
+            start(narrated(System::new(&request.scopes[0], request.variant, request.reductions).into()))?;
         let request = Request { all: true, memory_bytes: Some(MEMORY_BYTES_MAX), ..request };
         let completion = Completion {
             request,
@@ -118,10 +113,7 @@ impl Behind {
         let body = match (serde_json::from_slice(&body), url.strip_prefix("/.states")) {
             (Ok(steps), Some(path)) => checked_steps(judge, path, steps).to_string().into(),
             (Ok(view), None) => self.status(judge, view).to_string().into(),
-            (Err(_), _) if url == "/" => String::from_utf8_lossy(&body)
-                .replace(LAYOUT.0, LAYOUT.1)
-                .replace(IGNORED.0, IGNORED.1)
-                .into(),
+            (Err(_), _) if url == "/" => laid_out(&body),
             (Err(_), _) if url == "/app.js" => {
                 String::from_utf8_lossy(&body).replace(SEARCHING.0, SEARCHING.1).into()
             }
@@ -192,6 +184,32 @@ fn path(system: &System, run: &Steps) -> String {
     format!("0/{}", link(system, run).replace('.', "/")).trim_end_matches('/').into()
 }
 
+/// Starts stateright's own server of a model, and returns its address.
+pub(super) fn start<M>(model: M) -> Result<SocketAddr, Error>
+where
+    M: Model<
+            Action: Debug + Send + Sync + Clone + PartialEq,
+            State: Debug + Hash + Send + Sync + Clone + PartialEq,
+        > + Send
+        + Sync
+        + 'static,
+{
+    let address = spare()?;
+    let explorer = thread::spawn(move || drop(model.checker().serve(address)));
+    while let Err(error) = TcpStream::connect(address) {
+        if explorer.is_finished() {
+            return Err(Error::Address(address, error));
+        }
+        thread::sleep(Duration::from_millis(5));
+    }
+    Ok(address)
+}
+
+/// The Explorer's page, with our replacements.
+pub(super) fn laid_out(page: &[u8]) -> Vec<u8> {
+    String::from_utf8_lossy(page).replace(LAYOUT.0, LAYOUT.1).replace(IGNORED.0, IGNORED.1).into()
+}
+
 /// An address for stateright's own server, which cannot choose one.
 fn spare() -> Result<SocketAddr, Error> {
     let any = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
@@ -199,7 +217,7 @@ fn spare() -> Result<SocketAddr, Error> {
 }
 
 /// Sends a request to stateright's server. Returns the status and the body.
-fn ask(server: SocketAddr, method: &str, url: &str) -> std::io::Result<(u16, Vec<u8>)> {
+pub(super) fn ask(server: SocketAddr, method: &str, url: &str) -> std::io::Result<(u16, Vec<u8>)> {
     let mut stream = TcpStream::connect(server)?;
     // In HTTP/1.0 the response ends when the connection closes.
     write!(stream, "{method} {url} HTTP/1.0\r\n\r\n")?;

@@ -372,13 +372,13 @@ impl Pages {
 }
 
 /// Whether a path asks stateright for the steps that are possible after a run.
-fn is_path_of_states(path: &str) -> bool {
+pub(super) fn is_path_of_states(path: &str) -> bool {
     path.strip_prefix("/.states")
         .is_some_and(|run| run.chars().all(|letter| letter == '/' || letter.is_ascii_digit()))
 }
 
-const JSON: &str = "application/json";
-const HTML: &str = "text/html; charset=utf-8";
+pub(super) const JSON: &str = "application/json";
+pub(super) const HTML: &str = "text/html; charset=utf-8";
 
 /// A request URL. The names and links that the pages generate need no escaping.
 pub struct Asked<'a>(pub &'a str);

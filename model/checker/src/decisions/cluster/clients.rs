@@ -33,7 +33,7 @@ impl Clients {
                 self.reads.iter().for_each(|&read| server.give(Input::Read(read), around));
             }
         }
-        if !self.are_idle && around.random.one_in(6) {
+        if !self.are_idle && around.random.one_in(6) && around.choices.take(-around.now) {
             let (server, counter) = (around.random.below(servers.len()), !around.random.one_in(5));
             servers[server].propose(counter.into(), around);
         }

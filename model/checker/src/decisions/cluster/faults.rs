@@ -1,12 +1,12 @@
 //! The course of a run: faults at random, their end, and the operator's remedies if reads do not return by themselves.
 
 use spec::internal::apply::Trust;
-use spec::{Durable, Slot};
+use spec::{Change, Command, Durable, Epoch, Input, Membership, ServerSet, Slot};
 
 use super::disk::Disk;
 use super::machine::{Machine, State};
 use super::oracle::RESOLVES;
-use super::server::Server;
+use super::server::{Process, Server};
 use super::{Cluster, RECOVER_FORGETS, SALVAGE_TRUSTS_ALL, TERM};
 
 const FAULTS_FOR: i64 = 16 * TERM;
@@ -25,9 +25,10 @@ pub(super) enum Fault {
     LoseDirectory,
     EmptyDatabase,
     ForeignDatabase,
+    ChangeMembers,
 }
 
-const FAULTS: [Fault; 7] = [
+const FAULTS: [Fault; 8] = [
     Fault::Crash,
     Fault::Hang,
     Fault::Cut,
@@ -35,6 +36,7 @@ const FAULTS: [Fault; 7] = [
     Fault::LoseDirectory,
     Fault::EmptyDatabase,
     Fault::ForeignDatabase,
+    Fault::ChangeMembers,
 ];
 
 impl Cluster {
@@ -67,15 +69,60 @@ impl Cluster {
         }
     }
 
-    /// A server recovers only from all of the others.
+    /// The latest epoch that a running server knows.
+    fn epoch(&self) -> Option<&Epoch> {
+        self.servers.iter().flat_map(|it| &it.process).map(|it| it.replica.epoch()).max_by_key(|it| it.name)
+    }
+
+    /// Whether a disk was lost that some server does not know to be replaced. A second fault could then leave no majority.
     pub(super) fn is_any_recovering(&self) -> bool {
-        self.servers.iter().filter(|it| it.disk.incarnation > 0).any(|Server { disk, .. }| {
+        self.servers.iter().filter(|it| it.disk.incarnation > 0).any(|Server { id, disk, .. }| {
             let durable: Durable<u8> = disk.records.iter().cloned().collect();
-            durable.recovering || durable.incarnation < disk.incarnation
+            let is_named =
+                self.epoch().is_some_and(|it| it.membership.incarnations.get(id) == Some(&disk.incarnation));
+            durable.recovering || durable.incarnation < disk.incarnation || !is_named
         })
     }
 
+    /// Asks a leader to keep at least three voters. Each other member becomes a learner, or is removed.
+    fn change_members(&mut self) {
+        let Some(leader) = self.servers.iter_mut().find(|it| it.process.as_ref().is_some_and(Process::leads))
+        else {
+            return;
+        };
+        let (Some(Process { replica, .. }), around) = (&leader.process, &mut self.around) else { return };
+        let [voters, others] = [4, 3].map(|odds| {
+            replica
+                .epoch()
+                .membership
+                .members()
+                .filter(|_| !around.random.one_in(odds))
+                .collect::<ServerSet>()
+        });
+        if voters.len() >= 3 {
+            let membership =
+                replica.with_disks(Membership { learners: others.without(voters), ..Membership::of(voters) });
+            let ids = |servers: ServerSet| servers.iter().map(|it| it.0).collect::<Vec<_>>();
+            around.oracle.tell(format!(
+                "server {} is asked for the voters {:?} and the learners {:?}",
+                leader.id,
+                ids(voters),
+                ids(membership.learners)
+            ));
+            let change = Change {
+                nonce: around.now.unsigned_abs(),
+                replaces: replica.epoch().name,
+                membership,
+                contacts: Vec::new(),
+            };
+            leader.give(Input::Submit(Command::Change(change.into())), around);
+        }
+    }
+
     pub(super) fn strike(&mut self, fault: Fault, id: usize) {
+        if !self.around.choices.take(self.around.now) {
+            return;
+        }
         let may_recover = matches!(fault, Fault::Recover | Fault::LoseDirectory) && !self.is_any_recovering();
         let (server, around) = (&mut self.servers[id], &mut self.around);
         let until = around.now + around.random.time_up_to(6 * TERM);
@@ -84,6 +131,7 @@ impl Cluster {
         }
         let what = match fault {
             Fault::Crash => return server.crashes_in = Some(around.random.below(12)),
+            Fault::ChangeMembers => return self.change_members(),
             Fault::Hang => {
                 let Some(process) = &mut server.process else { return };
                 process.host.busy_until = process.host.busy_until.max(until);
@@ -192,14 +240,17 @@ impl Cluster {
         })
     }
 
-    /// The servers that have their log, and run a right state machine.
+    /// The voters that have their log, and run a right state machine.
     fn right_copies(&self) -> impl Iterator<Item = &Server> {
         let works = |it: &Server| {
             it.process
                 .as_ref()
                 .is_some_and(|it| it.host.busy_until < i64::MAX && it.replica.recovering().is_none())
         };
-        self.servers.iter().filter(move |it| works(it) && self.around.oracle.is_right(it.machine.state))
+        let voters = self.epoch().map(|it| it.membership.voters).unwrap_or_default();
+        self.servers.iter().filter(move |it| {
+            voters.contains(it.id) && works(it) && self.around.oracle.is_right(it.machine.state)
+        })
     }
 
     fn demand_reads(&mut self) {

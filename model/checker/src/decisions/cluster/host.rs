@@ -27,6 +27,7 @@ pub(super) struct Host {
     pub(super) copies: Copies,
     pub(super) slow_reads: SlowReads,
     pub(super) executors: ServerSet,
+    members: ServerSet,
     pub(super) hashes: Hashes,
     is_compared: bool,
     tasks: VecDeque<Task>,
@@ -70,6 +71,7 @@ impl Host {
             copies,
             slow_reads: SlowReads::default(),
             executors: ServerSet::EMPTY,
+            members: ServerSet::EMPTY,
             hashes: Hashes::new(setting.is_merged),
             is_compared: true,
             tasks: restore.into_iter().collect(),
@@ -258,6 +260,12 @@ impl Host {
 
 /// The comparison of copies.
 impl Host {
+    pub(super) fn set_members(&mut self, mut members: ServerSet) {
+        self.members = members;
+        members.remove(self.sender.server);
+        self.copies.set_others(members);
+    }
+
     pub(super) fn on_peer_start(&mut self, peer: ServerId) {
         self.hashes.claims.iter_mut().for_each(|(_, claims)| _ = claims.remove(&peer));
     }
@@ -283,7 +291,7 @@ impl Host {
         let (me, is_due) = (self.sender.server, !std::mem::replace(&mut self.is_compared, true));
         let halt = self.hashes.claims.iter().take_while(|_| is_due).find_map(|(&key, claims)| {
             let (range, own) = self.hashes.own(key, self.copies.dispute())?;
-            for (&peer, claim) in claims {
+            for (&peer, claim) in claims.iter().filter(|(peer, _)| self.members.contains(**peer)) {
                 match claim.hash == own {
                     true => around.oracle.on_agreement(me, peer, Slot(range.to)),
                     false => around.oracle.on_difference(me, peer, range.to),

@@ -17,6 +17,7 @@ use super::{
     STARTS_FORGOTTEN, TERM, sample,
 };
 use crate::decisions::world::Decision;
+use crate::shorten::Choices;
 
 pub(in crate::decisions) const FENCING: Decision = Decision {
     name: "fencing",
@@ -56,6 +57,7 @@ impl Cluster {
         while self.around.now < 16 * TERM {
             let any = self.around.random.below(self.servers.len());
             match self.around.random.below(12 * odds) {
+                0..3 if !self.around.choices.take(self.around.now) => {}
                 0..2 => {
                     self.around.provenance.number(&mut self.servers[victim].disk);
                     self.around.oracle.tell(format!("the disk of server {victim} is copied"));
@@ -196,7 +198,11 @@ impl Cluster {
 
     /// Runs an earlier cluster, whose servers from `first` on take the places of this cluster's.
     fn leave_over(&mut self, first: usize, checksum: Option<u32>) {
-        let mut earlier = Self::new(self.around.random.below(usize::MAX) as u64, self.around.variant);
+        let mut earlier = Self::new(Surroundings::new(
+            (self.around.random.below(usize::MAX) as u64, 0),
+            self.around.variant,
+            Choices::default(),
+        ));
         (earlier.around.setting, earlier.around.is_lossy) = (self.around.setting, false);
         earlier.servers = self.servers.iter().map(|it| Server::new(it.id)).collect();
         earlier.restore(checksum);

@@ -1,7 +1,7 @@
 //! Knows what was really chosen and what each server has been shown, and judges by that alone.
 //!
 //! It does not demand what no server can know:
-//! - A wrong copy answers, and its state spreads, until it has seen a right copy's hash differ.
+//! - A wrong copy answers, and its state spreads, until it has seen the hash of a right member differ.
 //! - A mistake is *masked* if its result is never compared, while later results are and agree. A state up to there passes for right.
 //! - A copy that has restored a peer's snapshot may only repeat that peer, and a database without `recall` loses its results
 //!   at a restart. Neither need be a witness, and the operator must decide unless two or more witnesses outnumber the wrong copies.

@@ -2,11 +2,12 @@
 
 use litemap::LiteMap;
 use spec::internal::apply::{MadeBy, StoredTrust};
+use spec::internal::change_of_disks;
 use spec::internal::checkpoint::begin_recovery;
 use spec::internal::handover::{self, Doubt, Handover};
 use spec::{
-    Command, Config, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Outcome, Paxos, Record,
-    Replica, Role, ServerId, SessionId, Slot, Span, Timer, View, When,
+    Change, Command, Config, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Outcome, Paxos,
+    Record, Replica, Role, ServerId, SessionId, Slot, Span, Timer, View, When,
 };
 
 use super::disk::Disk;
@@ -196,6 +197,7 @@ impl Server {
         }
         let heard = process.fit.iter().filter(|(_, it)| around.now - it.1 < 2 * TERM).map(|(&peer, _)| peer);
         process.host.executors = heard.chain([self.id]).collect();
+        process.host.set_members(process.replica.epoch().membership.members().collect());
         process.host.work(&mut self.machine, around);
         // The database is now ahead of the log and of the file `trust`.
         self.survives(around);
@@ -216,6 +218,10 @@ impl Server {
         process.take_snapshot(&self.machine, &mut self.disk, around);
         if (around.now + 5 * i64::from(self.id.0)) % HEARTBEAT == 0 {
             process.send_heartbeat(around);
+            if let Some(change) = change_of_disks(&Paxos, &process.replica) {
+                let change = Change { nonce: around.now.unsigned_abs(), ..change };
+                process.give(Input::Submit(Command::Change(change.into())), around);
+            }
             if process.hand_over(around) {
                 self.restless_at = around.now;
             }
@@ -277,7 +283,8 @@ impl Process {
 
     fn send_heartbeat(&mut self, around: &mut Surroundings) {
         let (applier, base) = (self.host.applier, self.replica.history().base());
-        let (doubt, votes) = (Doubt::of(&applier), self.replica.recovering().is_none());
+        let is_voter = self.replica.epoch().membership.voters.contains(self.sender.server);
+        let (doubt, votes) = (Doubt::of(&applier), is_voter && self.replica.recovering().is_none());
         around.broadcast(self.sender, &Packet::Heartbeat { applied: applier.position(), doubt, votes });
         self.host.send_hashes(base, around);
         if let Some(least) = applier.wanted_snapshot() {

@@ -4,11 +4,13 @@ use std::fmt::{self, Display, Formatter};
 
 use spec::{ServerId, ServerSet};
 
+use super::TERM;
 use super::oracle::Oracle;
 use super::packet::{Packet, Sender};
 use super::provenance::Provenance;
 use crate::decisions::world::Variant;
 use crate::random::Random;
+use crate::shorten::Choices;
 
 #[derive(Clone, Copy)]
 pub(super) struct Setting {
@@ -26,10 +28,15 @@ pub(super) struct Surroundings {
     pub(super) variant: Variant,
     pub(super) now: i64,
     pub(super) random: Random,
+    /// What each tick draws from.
+    seed: u64,
+    /// A fault has its time as its key, and an update the negative time.
+    pub(super) choices: Choices,
     pub(super) oracle: Oracle,
     pub(super) provenance: Provenance,
     /// No client opens a session before this time.
     pub(super) sessions_from: i64,
+    /// Whether datagrams are lost, and arrive late or twice.
     pub(super) is_lossy: bool,
     /// A server that hears nobody and is not heard, and until when.
     pub(super) cut: Option<(ServerId, i64)>,
@@ -37,8 +44,8 @@ pub(super) struct Surroundings {
 }
 
 impl Surroundings {
-    pub(super) fn new(seed: u64, variant: Variant) -> Self {
-        let mut random = Random::new(0, seed);
+    pub(super) fn new((seed, number): (u64, u64), variant: Variant, choices: Choices) -> Self {
+        let mut random = Random::new(seed, number);
         let has_database = !random.one_in(3);
         let setting = Setting {
             servers: random.pick(&[3, 3, 3, 5]),
@@ -53,6 +60,8 @@ impl Surroundings {
             setting,
             variant,
             now: 0,
+            seed: random.below(usize::MAX) as u64,
+            choices,
             random,
             oracle,
             is_lossy,
@@ -63,12 +72,21 @@ impl Surroundings {
         }
     }
 
+    /// Makes the next tick's chances independent of the past. A run without one of its faults then keeps the others.
+    pub(super) fn draw_anew(&mut self) {
+        self.random = Random::new(self.seed, self.now.unsigned_abs());
+    }
+
     pub(super) fn others(&self, me: ServerId) -> ServerSet {
         (0..self.setting.servers).map(ServerId).filter(|&it| it != me).collect()
     }
 
     pub(super) fn send(&mut self, from: Sender, to: ServerId, packet: Packet) {
         let is_cut = self.cut.is_some_and(|(it, until)| self.now < until && [from.server, to].contains(&it));
+        if to != from.server && !is_cut && self.is_lossy && self.random.one_in(12) {
+            self.in_flight
+                .push((self.now + 1 + self.random.time_up_to(6 * TERM), (from, to, packet.clone())));
+        }
         if to == from.server || !(is_cut || self.is_lossy && self.random.one_in(12)) {
             self.in_flight.push((self.now + 1 + self.random.time_up_to(1), (from, to, packet)));
         }

@@ -8,6 +8,9 @@ use crate::sampled::event::{Event, Step};
 use crate::sampled::setting::TERM;
 use crate::scope::Value;
 
+/// Higher than any nonce or read of a run, so that the clients which follow a script repeat none.
+const AFTER_SCRIPT: u64 = 1 << 32;
+
 #[derive(Clone, Default)]
 struct Client {
     /// With the number of its latest update.
@@ -25,9 +28,28 @@ pub(super) struct Clients {
 }
 
 impl Clients {
-    pub(super) fn new(random: &mut Random) -> Self {
-        let (count, idleness) = random.pick(&[(3, 2), (6, 6), (6, 30), (12, 10), (40, 20)]);
+    pub(super) fn draw(are_many: bool, random: &mut Random) -> Self {
+        let (count, idleness) = random.pick(match are_many {
+            true => &[(3, 2), (6, 6), (6, 30), (12, 10), (40, 20)],
+            false => &[(2, 1), (4, 2), (4, 6), (6, 3), (1, 60)],
+        });
         Self { all: vec![Client::default(); count], idleness, nonces: 0, reads: 0 }
+    }
+
+    /// None, until the [last](Self::add_last) come.
+    pub(super) fn after_script() -> Self {
+        Self { all: Vec::new(), idleness: 1, nonces: AFTER_SCRIPT, reads: AFTER_SCRIPT }
+    }
+
+    pub(super) fn new_nonce(&mut self) -> u64 {
+        self.nonces += 1;
+        self.nonces
+    }
+
+    /// Adds a client that opens a session and one that reads, so that even an idle cluster must show that it works.
+    pub(super) fn add_last(&mut self) {
+        let requests = [Input::Submit(Command::Open { nonce: self.new_nonce() }), Input::Read(0)];
+        self.all.extend(requests.map(|it| Client { request: Some(it), ..Client::default() }));
     }
 
     /// One turn, in which all ask the same server. Idle clients begin something only if `may_begin`.

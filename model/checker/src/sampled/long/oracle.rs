@@ -1,6 +1,8 @@
 //! The true history of a long run. The oracle sees every vote, and works out what each slot means with a plain table of sessions of
 //! its own. It asks the handlers only which sets are quorums.
 
+use std::collections::BTreeMap;
+
 use spec::internal::apply::slot_of;
 use spec::{
     Command, Delivery, Effect, Input, Membership, Message, Outcome, Phase, Record, RequestId, ServerId,
@@ -67,7 +69,7 @@ pub(super) struct Oracle<'a> {
     /// The highest slot whose effect a client has seen.
     visible: usize,
     /// What was visible when each read began, by the read's id.
-    reads: Vec<usize>,
+    reads: BTreeMap<u64, usize>,
 }
 
 fn index(number: u64) -> usize {
@@ -85,7 +87,7 @@ impl<'a> Oracle<'a> {
             refuted: Vec::new(),
             applied: vec![0; setting.servers.into()],
             visible: 0,
-            reads: vec![0],
+            reads: BTreeMap::new(),
         }
     }
 
@@ -103,7 +105,7 @@ impl<'a> Oracle<'a> {
     pub(super) fn judge(&mut self, step: &Step, cluster: &Cluster<'_>) -> Result<(), Fault> {
         for input in step.event.inputs() {
             if let Input::Read(read) = *input {
-                self.reads.resize(self.reads.len().max(index(read) + 1), self.visible);
+                self.reads.entry(read).or_insert(self.visible);
             }
         }
         for effect in &step.effects {
@@ -123,7 +125,7 @@ impl<'a> Oracle<'a> {
             })?;
         }
         let holds = |it: &ServerId| cluster.replica(*it).holds_lease(cluster.clock(*it, step.at));
-        let holders = cluster.setting.servers().filter(holds).count();
+        let holders = cluster.running().filter(holds).count();
         self.demand("lease exclusivity", holders <= 1, &|| {
             format!("server {} and another both hold a lease", step.server)
         })
@@ -227,7 +229,7 @@ impl<'a> Oracle<'a> {
         for delivery in step.delivered() {
             let shown = match *delivery {
                 Delivery::Serve(read) => {
-                    let needed = self.reads[index(read)];
+                    let needed = self.reads.get(&read).copied().unwrap_or(0);
                     self.demand("reads", applied >= needed, &|| {
                         format!("server {server} serves a read at slot {applied}, and a client had seen slot {needed} before")
                     })?;
@@ -253,7 +255,12 @@ impl<'a> Oracle<'a> {
         Ok(())
     }
 
-    /// Which member of the latest epoch has not caught up, if any.
+    /// The members of the latest epoch.
+    pub(super) fn members(&self) -> &Membership {
+        &self.log[self.log.len() - 1].members
+    }
+
+    /// Which running member has not caught up, if any.
     pub(super) fn lagging(&self, cluster: &Cluster<'_>) -> Option<String> {
         let lags = |it: &ServerId| {
             let replica = cluster.replica(*it);
@@ -261,7 +268,7 @@ impl<'a> Oracle<'a> {
                 || replica.recovering().is_some()
                 || replica.repairing().is_some()
         };
-        let server = self.log.last()?.members.members().find(lags)?;
+        let server = self.members().members().filter(|&it| !cluster.stopped.contains(it)).find(lags)?;
         Some(format!("server {server} does not catch up or recover ({:?})", cluster.replica(server)))
     }
 }

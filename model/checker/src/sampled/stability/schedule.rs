@@ -4,6 +4,7 @@ use spec::{Command, Input, LocalTime, ServerId};
 
 use crate::sampled::cluster::Cluster;
 use crate::sampled::event::Event;
+use crate::shorten::Choices;
 
 /// Gives the leader its first lease at time 0, while only the timely servers are connected. The theorem says nothing of elections.
 ///
@@ -58,7 +59,7 @@ enum Kind {
 }
 
 /// Schedules the requests and faults up to time `end`.
-pub(super) fn plan(cluster: &mut Cluster<'_>, end: i64) {
+pub(super) fn plan(cluster: &mut Cluster<'_>, end: i64, choices: &mut Choices) {
     let (setting, others) = (cluster.setting, others(cluster));
     let (leader, all) = (vec![setting.leader()], setting.servers().collect::<Vec<_>>());
     let followers = setting.servers().filter(|&it| it != setting.leader()).collect::<Vec<_>>();
@@ -103,7 +104,9 @@ pub(super) fn plan(cluster: &mut Cluster<'_>, end: i64) {
                     Event::Cut { outwards: random.one_in(2), until: at + random.time_up_to(2 * term) }
                 }
             };
-            cluster.schedule(at, server, event);
+            if choices.take(number.cast_signed()) {
+                cluster.schedule(at, server, event);
+            }
         }
     }
 }

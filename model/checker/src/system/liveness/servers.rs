@@ -107,7 +107,7 @@ impl Servers {
     #[cold]
     fn compute(&mut self, liveness: &Liveness, from: StateId, (input, code): (Input, u32)) -> usize {
         let was = self.node(from);
-        let Computed { node, changed, sent, events, effects, armed, endless, panic } =
+        let Computed { node, changed, sent, events, effects, armed, panic } =
             liveness.stepper.compute(was, input);
         let me = was.replica.config().me;
         let panic = panic.map(|panic| Reason::Panic(me, panic.leak()));
@@ -135,7 +135,7 @@ impl Servers {
             changes_facts: node.facts != was.facts,
             serves_read: effects.iter().any(|effect| matches!(effect, Effect::Deliver(Delivery::Serve(_)))),
             stands_on_pre_vote: is_pre_vote && node.durable.attempted > was.durable.attempted,
-            wrong: panic.or(endless.then_some(Reason::Endless(me))).or(uncovered).or(dropped).or(overgrown),
+            wrong: panic.or(uncovered).or(dropped).or(overgrown),
         };
         let to = if changed { self.add(liveness, node) } else { from };
         self.sent.extend(sent.into_iter().map(|message| Mail {

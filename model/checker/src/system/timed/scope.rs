@@ -8,9 +8,17 @@ use crate::scope::{CLOCKS, Clocks, OutOfBound, Scope};
 /// The odds against a bound that only takes runs away.
 const RARELY: usize = 24;
 
+/// The sizes that a group is drawn from.
+pub(in crate::system) const SERVERS: [u8; 5] = [3, 3, 4, 5, 5];
+
 /// Draws a run's scope from the widest bounds.
 pub fn timed_scope(bounds: &Scope, random: &mut Random) -> Scope {
-    let mut scope = Scope { servers: random.pick(&[3, 3, 4, 5, 5]), ..bounds.clone() };
+    scope_with(random.pick(&SERVERS), bounds, random)
+}
+
+/// The same for so many servers.
+pub(in crate::system) fn scope_with(servers: u8, bounds: &Scope, random: &mut Random) -> Scope {
+    let mut scope = Scope { servers, ..bounds.clone() };
     draw_members(&mut scope, random);
     draw_clocks(&mut scope, random);
     draw_limits(&mut scope, random);
@@ -41,6 +49,9 @@ pub fn timed_scope(bounds: &Scope, random: &mut Random) -> Scope {
 fn draw_members(scope: &mut Scope, random: &mut Random) {
     let servers = scope.servers;
     (scope.change, scope.other_change) = (None, None);
+    if servers == 1 {
+        return;
+    }
     if random.one_in(2) {
         let mut members = || {
             let voters = 2 + random.up_to(servers - 2);
@@ -48,7 +59,7 @@ fn draw_members(scope: &mut Scope, random: &mut Random) {
             Some((first, first + voters - 1))
         };
         (scope.change, scope.other_change) = (members(), members());
-        (scope.founders, scope.learners) = (Some(random.pick(&[3, servers])), random.one_in(2));
+        (scope.founders, scope.learners) = (Some(random.pick(&[servers.min(3), servers])), random.one_in(2));
     } else if random.one_in(4) {
         scope.quorums = Some(random.pick(&[(2, servers - 1), (servers - 1, 2)]));
     }
