@@ -34,7 +34,7 @@ if [[ ${1:-} == --jedis ]]; then
 fi
 
 if [[ ${1:-} == --more ]]; then
-    steps 'cluster/random '{schedules,walks,'seeds '{random,router,operations,merged},kit,found}
+    steps 'cluster/random '{walks,'seeds '{random,operations,merged},kit,found}
     exit
 fi
 

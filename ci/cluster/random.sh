@@ -1,19 +1,11 @@
 #!/usr/bin/env bash
 # The random tests from more seeds than `cargo test` takes. What fails names its seed.
 #
-#   ci/cluster/random.sh schedules    schedules of the handlers (five seeds from SEED=1)
-#   ci/cluster/random.sh walks        walks of the model (WALKS=5000 from SEED=1), of which those with broken rules must fail
-#   ci/cluster/random.sh seeds TEST   whole clusters under faults (SEEDS=1000 from SEED=0): random, wide, router, operations, merged, machines, runs, settings, stability or scripted
+#   ci/cluster/random.sh walks        guided searches of the model (WALKS=500 from SEED=1), of which those with broken rules must fail
+#   ci/cluster/random.sh seeds TEST   whole clusters under faults (SEEDS=1000 from SEED=0): random, wide, operations, merged, machines, runs, settings, stability or scripted
 #   ci/cluster/random.sh kit          correct state machines pass the test kit (KIT_SEEDS=200), and so does the manual's
 #   ci/cluster/random.sh found        whole clusters whose servers have one thing wrong, which so many seeds must find
 source "$(dirname "$0")/../env.sh"
-
-schedules() {
-    for seed in ${PROPERTY_SEEDS:-$(seq "${SEED:-1}" $((${SEED:-1} + 4)))}; do
-        echo "PROPERTY_SEED=$seed"
-        PROPERTY_SEED=$seed PROPERTY_CASES=8000 cargo test --quiet --locked -p spec --test all properties::
-    done
-}
 
 walks() {
     need jq
@@ -25,11 +17,11 @@ walks() {
 
     for servers in 3 5; do
         echo "$servers servers"
-        "$model" simulate --servers "$servers" --seed "${SEED:-1}" --walks "${WALKS:-5000}"
+        "$model" simulate --servers "$servers" --seed "${SEED:-1}" --walks "${WALKS:-500}"
     done
     for variant in "${VARIANTS[@]}"; do
         code=0
-        "$model" simulate --variant "$variant" --seed 1 --walks 5000 --save "$saved/$variant.json" >/dev/null || code=$?
+        "$model" simulate --variant "$variant" --seed 1 --walks 500 --save "$saved/$variant.json" >/dev/null || code=$?
         ((code == VIOLATED)) || fail "walks of variant $variant ended with exit code $code, not $VIOLATED"
         code=0
         "$model" replay "$saved/$variant.json" >/dev/null || code=$?
@@ -41,7 +33,7 @@ walks() {
 seeds() {
     local shard=${SHARD:-0/1} all=${SEEDS:-1000}
     local first=$((all * ${shard%/*} / ${shard#*/})) end=$((all * (${shard%/*} + 1) / ${shard#*/}))
-    [[ -f impl/tests/sim/${1:-}.rs ]] || fail "name the test: random, wide, router, operations, merged, machines, runs, settings, stability or scripted"
+    [[ -f impl/tests/sim/${1:-}.rs ]] || fail "name the test: random, wide, operations, merged, machines, runs, settings, stability or scripted"
     SEED=$((${SEED:-0} + first)) SEEDS=$((end - first)) cargo test -p leasehold --release --locked --test all -- "sim::$1::"
 }
 
@@ -62,6 +54,6 @@ found() {
 }
 
 case ${1:-} in
-    schedules | walks | seeds | kit | found) "$@" ;;
-    *) fail "usage: ci/cluster/random.sh schedules | walks | seeds TEST | kit | found" ;;
+    walks | seeds | kit | found) "$@" ;;
+    *) fail "usage: ci/cluster/random.sh walks | seeds TEST | kit | found" ;;
 esac

@@ -2,8 +2,7 @@
 # Mutants of the handlers: each changes one comparison, result or branch of `spec`, and spec's own tests must notice every
 # one. What is left out, and why, stands in .cargo/mutants.toml. What was found is in target/mutants.out.
 #
-# Four rounds, each for the mutants that the one before missed: unit tests, which are built soonest; transcripts; every test; and
-# every test with as many random schedules as the soak runs.
+# Three rounds, each for the mutants that the one before missed: unit tests, which are built soonest; transcripts; and every test.
 #
 # `ci/model/mutants.sh -f spec/src/paxos/lease.rs` tries those of one file; `ci/model/mutants.sh --iterate` what was missed last time.
 source "$(dirname "$0")/../env.sh"
@@ -18,7 +17,6 @@ if [[ $(cargo mutants --version 2>/dev/null) != "cargo-mutants $VERSION" ]]; the
 fi
 need prlimit util-linux
 host=$(rustc -vV | sed -n 's/^host: //p' | tr 'a-z-' 'A-Z_')
-export PROPTEST_MAX_SHRINK_ITERS=0 # That a schedule fails is enough.
 
 # mutants CPU_SECONDS OPTION...: each test program gets so much time, so that a mutant that runs for ever fails like any other.
 # It must be several times what the correct handlers need, or a survivor that is a little slower would count as noticed.
@@ -54,6 +52,4 @@ cat target/mutants.out/{caught,unviable}.txt >>"$settled"
 echo "those that are left, with the transcripts"
 round 10 "$@" --cargo-arg=--test=all --cargo-test-arg=transcripts:: $UNOPTIMISED
 echo "those that are left, with every test"
-round 100 "$@"
-echo "those that are left, with more schedules"
-PROPERTY_CASES=8000 mutants 500 "$@"
+mutants 100 "$@"

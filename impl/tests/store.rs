@@ -7,4 +7,5 @@ mod partitions;
 mod quota;
 mod redis;
 mod redis_clients;
+mod router;
 mod scripts;

@@ -1,4 +1,4 @@
-//! The edges of batches, which the random ones of `properties.rs` do not reach.
+//! The edges of batches, which the model's runs do not reach.
 
 use std::collections::VecDeque;
 
