@@ -41,8 +41,9 @@ pub(super) struct Oracle {
     /// The servers that need not be witnesses, and the right ones that have seen another agree since the mistake.
     pub(super) no_witnesses: ServerSet,
     seconded: ServerSet,
-    /// The server that executes the slow read and since when, as long as its peers can hear it.
+    /// The servers that execute the slow read and since when, as long as their peers can hear them.
     pub(super) execute_slow_read: Vec<(ServerId, i64)>,
+    slow_read_began: Option<i64>,
     /// A disk was rolled back, or an earlier cluster has taken over. There may be two histories, so only records are judged.
     pub(super) is_history_void: bool,
     steps: Vec<String>,
@@ -174,13 +175,14 @@ impl Oracle {
         }
     }
 
-    /// Behind several leaders, a second server may begin the read after a second. Two that begin at once cannot know better.
+    /// Behind several leaders, a second server may begin the read a second after it has first begun. Two that begin at once cannot know better.
     pub(super) fn on_slow_read(&mut self, server: ServerId, now: i64, is_merged: bool) {
         self.tell(format!("server {server} begins to execute the slow read"));
+        let began = *self.slow_read_began.get_or_insert(now);
         let ages = self.execute_slow_read.iter().map(|(_, since)| now - since).filter(|&age| age > TERM / 4);
         match ages.collect::<Vec<_>>()[..] {
             [] => {}
-            [age] if is_merged && age >= 4 * TERM => _ = self.reached.insert(REPEATS_READ),
+            [_] if is_merged && now >= began + 4 * TERM => _ = self.reached.insert(REPEATS_READ),
             _ => self.fail("one read blocks too many state machines"),
         }
         self.execute_slow_read.push((server, now));

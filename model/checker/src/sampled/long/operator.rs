@@ -59,8 +59,11 @@ impl Operator {
         later.chain([&epoch.membership]).all(|members| {
             let is_named =
                 |it: ServerId| members.incarnation(it) == Some(cluster.replica(it).durable().incarnation);
-            let working: ServerSet =
-                others().filter(|&it| is_named(it) && cluster.replica(it).repairing().is_none()).collect();
+            let working: ServerSet = others()
+                .filter(|&it| {
+                    is_named(it) && cluster.replica(it).durable().lacks <= cluster.replica(it).applied()
+                })
+                .collect();
             working.len() >= members.phase1_quorum.max(members.phase2_quorum)
         })
     }
