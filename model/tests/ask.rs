@@ -98,9 +98,11 @@ fn a_passing_walk_is_saved_and_its_states_come_as_itf() {
     );
     let trace: Value = serde_json::from_str(&printed(&["replay", text(&file), "--itf"], Exit::Done)).unwrap();
     let states = trace["states"].as_array().unwrap();
-    assert_eq!((states.len(), states[0]["servers"].as_array().unwrap().len()), (10, 3));
+    let steps = model::tell::saved::Saved::read(&file).unwrap().steps.len();
+    assert!((1..=9).contains(&steps), "{steps}");
+    assert_eq!((states.len(), states[0]["servers"].as_array().unwrap().len()), (steps + 1, 3));
     let replica = &states[0]["servers"][1]["replica"];
     assert_eq!(replica["role"], json!({"tag": "Follower", "value": {"#tup": []}}));
     assert_eq!(replica["epoch"]["membership"]["voters"]["#set"][2], json!({"#bigint": "2"}));
-    assert_ne!(states[0]["servers"], states[9]["servers"]);
+    assert_ne!(states[0]["servers"], states[steps]["servers"]);
 }

@@ -79,7 +79,17 @@ fn each_way_to_end_has_its_exit_code() {
         (&["simulate", "--walks", "3", "--seed", "1"], Exit::Done),
         (&["simulate", "--scope", "nowhere"], Exit::Usage),
         (
-            &["simulate", "--variant", "evicted-session-applied", "--walks", "1", "--seed", "1"],
+            &[
+                "simulate",
+                "--variant",
+                "evicted-session-applied",
+                "--walks",
+                "1",
+                "--seed",
+                "1",
+                "--steps",
+                "3",
+            ],
             Exit::Survived,
         ),
         (&["man", "nothing"], Exit::Usage),

@@ -81,7 +81,7 @@ fn recorded(mut run: Recorded, arguments: &Arguments) -> Result<Exit, Failure> {
     if let Source::Replicas { skipped, .. } = &mut run.source {
         skipped.extend(more.names().map(String::from));
     }
-    let run = Recorded::take(run.source, run.variant.as_deref())
+    let run = Recorded::take(&run.source, run.variant.as_deref())
         .map_err(|what| Failure::new(Exit::Runtime, what))?;
     let listener = explore::listen(arguments.address).map_err(failure)?;
     let address = listener.local_addr().unwrap_or(arguments.address);

@@ -90,7 +90,7 @@ fn replay_recorded(arguments: &Arguments, saved: Recorded) -> Result<Exit, Failu
         ));
     }
     let variant = arguments.variant.clone().or(saved.variant).filter(|_| !arguments.correct);
-    let run = Recorded::take(saved.source, variant.as_deref())
+    let run = Recorded::take(&saved.source, variant.as_deref())
         .map_err(|what| Failure::new(Exit::Usage, format!("cannot replay: {what}")))?;
     let exit = exit_of(run.why.is_some(), run.refused.is_some());
     if arguments.json {

@@ -65,8 +65,8 @@ impl Recorded {
     ///
     /// # Errors
     /// If there is no such model or variant, or the run cannot follow that variant.
-    pub fn take(source: Source, variant: Option<&str>) -> Result<Self, String> {
-        match &source {
+    pub fn take(source: &Source, variant: Option<&str>) -> Result<Self, String> {
+        match source {
             Source::Replicas { course, skipped } => {
                 let skipped: Vec<_> = skipped.iter().map(String::as_str).collect();
                 let run = Run::take(

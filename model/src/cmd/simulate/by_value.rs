@@ -120,7 +120,7 @@ impl Runs<'_> {
 
     fn recorded(&self, course: Course) -> Option<Recorded> {
         let source = Source::Replicas { course, skipped: self.skipped.names().map(String::from).collect() };
-        Recorded::take(source, self.variant.map(|it| it.name)).ok()
+        Recorded::take(&source, self.variant.map(|it| it.name)).ok()
     }
 
     /// Saves the first run, and returns its file.
