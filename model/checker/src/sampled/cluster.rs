@@ -191,6 +191,10 @@ impl<'a> Cluster<'a> {
         &self.servers[usize::from(server.0)].replica
     }
 
+    pub(super) fn is_flushed(&self, server: ServerId) -> bool {
+        self.servers[usize::from(server.0)].unwritten.is_empty()
+    }
+
     pub(super) fn leader(&self) -> &Replica<Value, Recording> {
         self.replica(self.setting.leader())
     }

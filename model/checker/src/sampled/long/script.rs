@@ -18,13 +18,15 @@ use crate::sampled::event::{Event, continues};
 use crate::sampled::{Fault, Judging, Run, Setting};
 use crate::scope::Value;
 use crate::shorten::shorten;
-use crate::system::properties::RECOVERABILITY;
+use crate::system::properties::{BATCHES, NO_PANIC, RECOVERABILITY};
 
 /// No run lasts so long, and no clock is so far off.
 const TIME_MAX: i64 = 1 << 28;
 
 /// So many steps may be tried to shorten one run, which takes some seconds.
 const SHORTENING_STEPS: usize = 5_000_000;
+/// Only servers that answer each other without end take more steps in a run.
+const STEPS_MAX: usize = 30_000;
 
 /// A long run that needs no seed.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -94,15 +96,11 @@ impl Script {
 
     /// The steps of a run that its violation needs. None if it needs more than steps, such as the clients that were waiting.
     pub(in crate::sampled) fn shortened(run: &Run, property: &str, judging: Judging<'_>) -> Option<Self> {
-        // Servers that answer each other without end have taken too many steps to try even a few choices.
-        (run.calm_from.unwrap_or(run.steps.len()) < SHORTENING_STEPS / 200).then_some(())?;
-        let goes_on = property == RECOVERABILITY && run.calm_from.is_some();
-        let steps = run.steps.iter().take(run.calm_from.filter(|_| goes_on).unwrap_or(usize::MAX));
-        let steps = steps.map(|it| (it.at, it.server, it.event.clone())).collect();
+        let compares = run.setting.compares && [NO_PANIC, BATCHES].contains(&property);
         let script = Self {
-            setting: run.setting.clone(),
+            setting: Setting { compares, ..run.setting.clone() },
             clocks: run.clocks.clone(),
-            steps,
+            steps: run.steps.iter().take(STEPS_MAX).map(|it| (it.at, it.server, it.event.clone())).collect(),
             goes_on: property == RECOVERABILITY,
         };
         let steps_left = Cell::new(SHORTENING_STEPS);
@@ -112,24 +110,12 @@ impl Script {
             steps_left.set(left.saturating_sub(run.steps.len()));
             run.violates(property).then_some(taken)
         };
-        let mut best = attempt(&script.cues(), Matching::Exact)?;
+        let all = script.cues();
+        let with_faults = run.calm_from.and_then(|end| attempt(all.get(..end)?, Matching::Exact));
+        let mut best = with_faults.or_else(|| attempt(&all, Matching::Exact))?;
         loop {
-            let before = best.len();
-            // A server that stands at once needs no pre-votes.
-            for at in 0..before {
-                if best.get(at).is_some_and(|it| it.is_pre_voted) {
-                    let mut cues = best.clone();
-                    cues[at].event = Event::Input(Input::Campaign);
-                    best = attempt(&cues, Matching::ByOrigin).unwrap_or(best);
-                }
-            }
-            let single = attempt(&best.iter().flat_map(Cue::singly).collect::<Vec<_>>(), Matching::ByOrigin);
-            let shorter = [Matching::ByOrigin, Matching::Alike]
-                .into_iter()
-                .fold(single.unwrap_or_else(|| best.clone()), |cues, matching| {
-                    shorten(cues, |cues| attempt(cues, matching))
-                });
-            if shorter.len() >= before {
+            let shorter = shorten_once(best.clone(), &attempt);
+            if shorter.len() >= best.len() {
                 let steps = best.into_iter().map(|it| (it.at, it.server, it.event)).collect();
                 return Some(Self { steps, ..script });
             }
@@ -168,11 +154,39 @@ impl Script {
                     return Ok(());
                 }
             }
-            long.cluster.posted = None;
+            // A server gets what it has just sent to itself, or one that answers itself without end would fall silent.
+            let (posted, last) =
+                (long.cluster.posted.take().unwrap_or_default(), long.run.steps.last().map(|it| it.server));
+            for ((_, to, ..), input) in player
+                .sent
+                .iter()
+                .filter(|((place, to, ..), _)| place + 1 == player.taken.len() && Some(*to) == last)
+            {
+                if posted.contains(&(*to, input.clone())) {
+                    long.cluster.schedule(long.cluster.now, *to, Event::Input(input.clone()));
+                }
+            }
             if self.goes_on { long.finish(0, None) } else { Ok(()) }
         });
         (run, player.taken)
     }
+}
+
+/// Tries each way to shorten a run once. `attempt` returns the cues that were taken, if the run still fails.
+fn shorten_once(mut best: Vec<Cue>, attempt: &dyn Fn(&[Cue], Matching) -> Option<Vec<Cue>>) -> Vec<Cue> {
+    best =
+        attempt(&best.iter().flat_map(Cue::singly).collect::<Vec<_>>(), Matching::ByOrigin).unwrap_or(best);
+    // A server that stands at once needs no pre-votes.
+    for at in 0..best.len() {
+        if best.get(at).is_some_and(|it| it.is_pre_voted) {
+            let mut cues = best.clone();
+            cues[at].event = Event::Input(Input::Campaign);
+            best = attempt(&cues, Matching::ByOrigin).unwrap_or(best);
+        }
+    }
+    [Matching::ByOrigin, Matching::Alike]
+        .into_iter()
+        .fold(best, |best, matching| shorten(best, |cues| attempt(cues, matching)))
 }
 
 impl Cue {
@@ -213,6 +227,9 @@ impl Player {
         }
         let event = match (&cue.event, inputs.len()) {
             (Event::Input(_) | Event::Batch(_), 0) => return Ok(false),
+            (Event::Flush, _) if self.matching != Matching::Exact && long.cluster.is_flushed(cue.server) => {
+                return Ok(false);
+            }
             (event, 0) => event.clone(),
             (_, 1) => Event::Input(inputs.remove(0)),
             _ => Event::Batch(inputs),
