@@ -27,7 +27,7 @@ impl Explorer {
     pub fn start(run: Recorded) -> Result<Self, Error> {
         let run = Arc::new(run);
         // Leaked: the Explorer serves until the process ends.
-        let address = start(OnePath(Arc::clone(&run), format!("{}, in this run", run.property).leak()))?;
+        let address = start(RecordedRun(Arc::clone(&run), format!("{}, in this run", run.property).leak()))?;
         // The page names a violation only after its own search has got there.
         ask(address, "POST", "/.runtocompletion").map_err(|error| Error::Address(address, error))?;
         Ok(Self { address, run })
@@ -59,7 +59,7 @@ impl Explorer {
 }
 
 /// With the name of its property.
-struct OnePath(Arc<Recorded>, &'static str);
+struct RecordedRun(Arc<Recorded>, &'static str);
 
 /// The page shows a state as `Debug` does.
 #[derive(Clone, PartialEq, Hash)]
@@ -74,7 +74,7 @@ impl fmt::Debug for Position {
     }
 }
 
-impl OnePath {
+impl RecordedRun {
     /// Each part of the state is as the latest step has left it that has touched this part.
     fn after(&self, taken: usize) -> Position {
         let parts: BTreeMap<_, _> = self.0.steps[..taken]
@@ -94,7 +94,7 @@ impl OnePath {
     }
 }
 
-impl Model for OnePath {
+impl Model for RecordedRun {
     type State = Position;
     type Action = usize;
 
@@ -119,7 +119,7 @@ impl Model for OnePath {
     }
 
     fn format_step(&self, _: &Position, step: usize) -> Option<String> {
-        Some(self.0.steps[step].words.join("\n"))
+        Some(self.after(step + 1).state)
     }
 
     /// The page puts this beside the steps.

@@ -195,7 +195,7 @@ impl<'a> Oracle<'a> {
         let voters = |view: View| votes().filter(|it| it.1 == view).map(|it| it.3).collect();
         let is_chosen = votes().any(|it| is_quorum(&last.members, Phase::Two, voters(it.1)));
         self.demand("learnt is chosen", is_chosen, &|| {
-            format!("no quorum has voted for {command} in slot {slot} in one view")
+            format!("no quorum has voted for {command} in slot {slot} in one view of that slot's epoch")
         })?;
         self.log.push(last.then(slot, command, setting.config.sessions_max));
         Ok(())
