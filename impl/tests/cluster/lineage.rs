@@ -83,3 +83,20 @@ fn a_cluster_whose_clients_never_use_the_first_group_gets_a_lineage() {
     cluster.client().in_group(1).propose(Vec::new()).wait().unwrap();
     wait_until("there is a lineage", || cluster.data(0).join("lineage").exists());
 }
+
+#[needs::long]
+#[test]
+fn a_server_with_a_vote_from_before_the_first_session_follows_its_only_peer() {
+    // The write must reach the leader before that resigns.
+    let mut cluster = Cluster::of(3).lease_ms(2_000).prepare();
+    (0..2).for_each(|server| cluster.launch(server));
+    let first = cluster.leader();
+    cluster.stop(1 - first);
+    assert!(!cluster.run("kv put colour blue --timeout-ms 1000").is_success());
+    cluster.stop(first);
+    [1 - first, 2].into_iter().for_each(|server| cluster.launch(server));
+    put(&cluster.client(), 0);
+    cluster.stop(2);
+    cluster.launch(first);
+    put(&cluster.client(), 1);
+}

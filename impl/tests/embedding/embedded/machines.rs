@@ -252,7 +252,7 @@ fn a_leader_keeps_its_view_and_its_reads_while_its_quorum_needs_a_voter_that_lag
     all.stop((leader + 2) % 3).unwrap();
     all.knobs[&lagging].hang_in("apply");
     let node = &all.nodes[&leader];
-    let (view, verdict) = (node.status().unwrap().view, || all.cluster.run("status").stdout);
+    let (view, verdict) = (node.status().unwrap().view, || all.cluster.run("status --timeout-ms 500").stdout);
     let mut updates = Vec::new();
     wait_until("the follower's backlog is full", || {
         let status = node.status().unwrap();
