@@ -268,7 +268,7 @@ fn a_leader_keeps_its_view_and_its_reads_while_its_quorum_needs_a_voter_that_lag
     assert_eq!(node.status().unwrap().view, view);
     all.knobs[&lagging].hang_in("");
     all.nodes[&lagging].propose("").wait().unwrap();
-    assert!(!verdict().contains("writes wait"));
+    wait_until("the verdict says that writes go on", || !verdict().contains("writes wait"));
 }
 
 #[needs::long]
