@@ -1,6 +1,6 @@
 //! A server's assertions stop a leader whose rules are wrong, and pass the same inputs under the right rules.
 
-use spec::internal::assertions::{Allowed, Violation};
+use spec::internal::assertions::{Allowed, Guard};
 use spec::*;
 
 const VIEW: View = View::new(1, ServerId(0));
@@ -51,8 +51,8 @@ fn change() -> Input<u8> {
     from(1, Message::Commit { first: Slot(2), commands: vec![Command::Change(change.into())] })
 }
 
-/// The first violation at a leader of three servers, under the right rules and with a mistake.
-fn violations(mistake: Mistake, inputs: &[Input<u8>]) -> [Option<Violation>; 2] {
+/// The first broken guard at a leader of three servers, under the right rules and with a mistake.
+fn broken_guards(mistake: Mistake, inputs: &[Input<u8>]) -> [Option<Guard>; 2] {
     let (none, up_to, now) = (Slot::NONE, Slot::LAST, LocalTime(0));
     let promise = Message::Promise {
         view: VIEW,
@@ -70,7 +70,7 @@ fn violations(mistake: Mistake, inputs: &[Input<u8>]) -> [Option<Violation>; 2] 
         election.iter().chain(inputs).find_map(|input| {
             let (allowed, mut effects) = (Allowed::of_input(&replica, input).unwrap(), Effects::new());
             replica.step(input.clone(), now, &mut effects);
-            allowed.check(&replica, now, effects.as_slice())
+            allowed.guard(&replica, now, effects.as_slice())
         })
     })
 }
@@ -78,22 +78,19 @@ fn violations(mistake: Mistake, inputs: &[Input<u8>]) -> [Option<Violation>; 2] 
 #[test]
 fn the_guard_choose_stops_a_commit_without_a_quorum() {
     let inputs = [&[open(1)], &votes(1)[..]].concat();
-    assert_eq!(violations(Mistake::CountsOneVote, &inputs), [None, Some(Violation::NotChosen(Slot(1)))]);
+    assert_eq!(broken_guards(Mistake::CountsOneVote, &inputs), [None, Some(Guard::Choose(Slot(1)))]);
 }
 
 #[test]
 fn the_guard_choose_stops_a_commit_after_a_change_that_was_learnt_above_a_gap() {
     let inputs = [&[open(1), change(), open(3)], &votes(3)[..], &votes(1)].concat();
-    assert_eq!(
-        violations(Mistake::OverlooksLearntChange, &inputs),
-        [None, Some(Violation::NotChosen(Slot(3)))]
-    );
+    assert_eq!(broken_guards(Mistake::OverlooksLearntChange, &inputs), [None, Some(Guard::Choose(Slot(3)))]);
 }
 
 #[test]
 fn the_guard_in_epoch_stops_a_leader_whose_epoch_has_ended() {
     let inputs = [&[open(1), change()], &votes(1)[..]].concat();
-    assert_eq!(violations(Mistake::OutlivesEpoch, &inputs), [None, Some(Violation::LeadsEndedEpoch(VIEW))]);
+    assert_eq!(broken_guards(Mistake::OutlivesEpoch, &inputs), [None, Some(Guard::InEpoch(VIEW))]);
 }
 
 #[test]
@@ -101,5 +98,5 @@ fn the_guard_serve_stops_a_read_without_a_lease_or_a_confirmation() {
     let grants =
         [0, 1].map(|server| from(server, Message::Grant { view: VIEW, round: 1, committed: Slot::NONE }));
     let inputs = [&[Input::Read(1)], &grants[..]].concat();
-    assert_eq!(violations(Mistake::ReadsByRole, &inputs), [None, Some(Violation::StaleRead)]);
+    assert_eq!(broken_guards(Mistake::ReadsByRole, &inputs), [None, Some(Guard::Serve)]);
 }

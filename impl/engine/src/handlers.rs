@@ -6,7 +6,7 @@
 
 use std::ops::Range;
 
-use spec::internal::assertions::{Allowed, Violation};
+use spec::internal::assertions::{Allowed, Guard, Violation};
 use spec::internal::{Batch, SendBatch, step_batch_with_votes, step_reads, timeouts};
 use spec::{Command, Config, ConfigError, Durable, Effect, Effects, Input, LocalTime, ReadId, Slot, Span};
 
@@ -67,6 +67,13 @@ pub(crate) enum Call {
     Renew(Span),
 }
 
+/// Why a server must stop.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum FailedAssertion {
+    Invariant(Violation),
+    Guard(Guard),
+}
+
 /// Calls the handlers, and returns their effects. A batch may also return messages, whose votes it adds to `voted`.
 ///
 /// # Errors
@@ -78,10 +85,10 @@ pub(crate) fn call<'a>(
     now: LocalTime,
     effects: &'a mut Effects<Payload>,
     voted: &mut Vec<(Slot, Command<Payload>)>,
-) -> Result<(impl Iterator<Item = Effect<Payload>> + use<'a>, Option<SendBatch<Payload>>), Violation> {
+) -> Result<(impl Iterator<Item = Effect<Payload>> + use<'a>, Option<SendBatch<Payload>>), FailedAssertion> {
     let allowed = match &call {
-        Call::Input(input) => Allowed::of_input(replica, input)?,
-        Call::Batch(batch) => Allowed::of_batch(replica, batch)?,
+        Call::Input(input) => Allowed::of_input(replica, input).map_err(FailedAssertion::Invariant)?,
+        Call::Batch(batch) => Allowed::of_batch(replica, batch).map_err(FailedAssertion::Invariant)?,
         Call::Reads(_) | Call::Renew(_) => Allowed::of(replica),
     };
     #[cfg(feature = "variants")]
@@ -102,7 +109,8 @@ pub(crate) fn call<'a>(
     let (spec::Paxos, send) = (rules, step(replica));
     #[cfg(feature = "variants")]
     let send = spec::internal::under(rules, replica, step);
-    allowed.check(replica, now, effects.as_slice()).map_or(Ok(()), Err)?;
+    let guard = || allowed.guard(replica, now, effects.as_slice()).map(FailedAssertion::Guard);
+    allowed.check(replica).map(FailedAssertion::Invariant).or_else(guard).map_or(Ok(()), Err)?;
     let listed = effects.drain();
     #[cfg(feature = "variants")]
     let listed = rules.effects(replica, cause, listed).into_iter();

@@ -18,7 +18,7 @@ use crate::step::calls::guarded_in;
 use crate::system::properties::NO_PANIC;
 use crate::variants::rule_set::RuleSet;
 use cluster::Cluster;
-pub use event::{Event, Step};
+pub use event::{Event, FOR_GOOD, Step};
 use long::script::Script;
 pub use setting::Setting;
 
@@ -51,7 +51,7 @@ pub struct Judging<'a> {
     pub rules: RuleSet,
     /// The properties that are not judged. A panic ends a run all the same.
     pub skipped: &'a [&'a str],
-    /// Whether each step keeps its server's state in words.
+    /// Whether the run keeps the servers' states in words.
     pub shows_states: bool,
 }
 
@@ -60,6 +60,8 @@ pub struct Run {
     pub setting: Setting,
     /// Those since time 0.
     pub steps: Vec<Step>,
+    /// Each step's server after that step, if the run shows states.
+    pub states: Vec<String>,
     /// The property that is violated, and why.
     pub fault: Option<(&'static str, String)>,
     /// After how many steps the faults of a long run have ended, if they have.
@@ -95,9 +97,11 @@ impl Run {
         judging: Judging<'_>,
         judge: impl FnOnce(&mut Cluster<'_>, &mut Self) -> Result<(), Fault>,
     ) -> Self {
-        let (steps, fault, calm_from, refused, clocks, choices) = Default::default();
-        let (mut run, mut cluster) =
-            (Self { setting: setting.clone(), steps, fault, calm_from, refused, clocks, choices }, None);
+        let (steps, states, fault, calm_from, refused, clocks, choices) = Default::default();
+        let (mut run, mut cluster) = (
+            Self { setting: setting.clone(), steps, states, fault, calm_from, refused, clocks, choices },
+            None,
+        );
         let judged = guarded_in("a sampled run", || {
             judge(cluster.insert(Cluster::new(setting, judging, random)), &mut run)
         });

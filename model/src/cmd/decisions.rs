@@ -73,10 +73,8 @@ impl Verdicts {
 
     /// Saves the counterexamples.
     pub(super) fn saved(mut self, place: Option<&Place>) -> Self {
-        for (decision, run) in
-            self.results.iter().filter_map(|(decision, it)| Some((decision, it.run.as_ref()?)))
-        {
-            let recorded = Recorded::of_decision(decision, self.variant, Some(run), run.sample.clone());
+        for (decision, result) in self.results.iter().filter(|(_, it)| it.run.is_some()) {
+            let recorded = Recorded::of_decision(decision, self.variant, result);
             self.files
                 .extend(place.and_then(|place| place.record(&recorded)).map(|file| (decision.name, file)));
         }

@@ -6,8 +6,8 @@
 use std::fmt::Write;
 use std::path::Path;
 
-use model_checker::internal::sampled::{Course, Judging, Kind, Run};
-use model_checker::internal::{DECISIONS, Decision, RuleSet, Sample, Task};
+use model_checker::internal::sampled::{Course, Judging, Kind, Run, Step};
+use model_checker::internal::{DECISIONS, Decision, RuleSet, Sample, SearchResult, Task};
 use serde::{Deserialize, Serialize};
 
 use super::report::sentence;
@@ -89,12 +89,7 @@ impl Recorded {
                     only: sample.as_ref(),
                     ..Task::default()
                 };
-                Ok(Self::of_decision(
-                    decision,
-                    variant,
-                    (decision.explore)(task).run.as_ref(),
-                    sample.clone(),
-                ))
+                Ok(Self::of_decision(decision, variant, &(decision.explore)(task)))
             }
         }
     }
@@ -130,16 +125,15 @@ impl Recorded {
 
     fn of_replicas(source: Source, variant: Option<&str>, run: &Run) -> Self {
         let property = run.fault.as_ref().map_or(saved::EVERY_PROPERTY, |(property, _)| property);
-        let told = |step: &model_checker::internal::sampled::Step| {
+        let told = |(at, step): (usize, &Step)| {
             let mut words = sampled::step(step);
             words[0] = format!("at {}: {}", step.at, words[0]);
             Told {
                 words,
-                state: Some((format!("server {}", step.server), step.state.clone()))
-                    .filter(|it| !it.1.is_empty()),
+                state: run.states.get(at).map(|it| (format!("server {}", step.server), it.clone())),
             }
         };
-        let mut steps: Vec<_> = run.steps.iter().map(told).collect();
+        let mut steps: Vec<_> = run.steps.iter().enumerate().map(told).collect();
         if let Some(calm_from) = run.calm_from {
             let is_scripted = matches!(source, Source::Replicas { course: Course::Scripted(_), .. });
             let untold = (steps.len() - calm_from).saturating_sub(STUCK_STEPS) * usize::from(is_scripted);
@@ -159,17 +153,15 @@ impl Recorded {
     }
 
     /// A run of a model of the small handlers; none if the model's claim holds.
-    pub fn of_decision(
-        decision: &Decision,
-        variant: Option<&str>,
-        run: Option<&model_checker::internal::Run>,
-        sample: Option<Sample>,
-    ) -> Self {
-        let source = Source::Decision { name: decision.name.into(), sample };
+    pub fn of_decision(decision: &Decision, variant: Option<&str>, result: &SearchResult) -> Self {
+        let (source, run) = (
+            Source::Decision { name: decision.name.into(), sample: result.sample.clone() },
+            result.run.as_ref(),
+        );
         let setting =
             run.map_or_else(|| format!("This is the model '{}'.", decision.name), |it| it.setting.clone());
         let told = |run: &model_checker::internal::Run| {
-            let state = |at: usize| run.states.get(at).map(|it| ("the model".into(), it.clone()));
+            let state = |at: usize| result.states_of_run.get(at).map(|it| ("the model".into(), it.clone()));
             run.steps
                 .iter()
                 .enumerate()

@@ -1,6 +1,6 @@
 //! Tells a sampled run whose replicas have run by value.
 
-use model_checker::internal::sampled::{Event, Run, Setting, Step};
+use model_checker::internal::sampled::{Event, FOR_GOOD, Run, Setting, Step};
 use spec::{Input, ServerId, Timer};
 
 use super::act::Act;
@@ -46,7 +46,7 @@ pub fn step(step: &Step) -> Vec<String> {
         Event::Compact => act(Act::Compact { server }),
         Event::Restart => act(Act::Crash { server, kept: 0 }),
         Event::Wipe => act(Act::Wipe { server }),
-        Event::Stop => format!("server {server} goes down for good"),
+        Event::Cut { until: FOR_GOOD, .. } => format!("server {server} goes down for good"),
         Event::Leap => format!("the clock of server {server} jumps ahead by a grant term"),
         Event::Cut { outwards: true, until } => format!("nobody hears server {server} until time {until}"),
         Event::Cut { outwards: false, until } => format!("server {server} hears nobody until time {until}"),

@@ -1,14 +1,11 @@
 //! What a server asserts around each call of its handlers. The model's sampled runs assert the same, so a violation points to damaged
 //! memory, a disk that lied, or a bug. The server must stop before that spreads.
-//!
-//! Three of the assertions are guards of the proof, restated from a leader's log and members. They ask no [`Rules`](crate::Rules), so
-//! a mistake must be made twice.
 
 use crate::extensions::batch::Batch;
 use crate::extensions::message_batch::{MessageBatch, Votes};
 use crate::{
-    Command, Delivery, Effect, Input, Leading, LocalTime, Message, Record, Replica, Role, ServerId,
-    ServerSet, Slot, Value, View,
+    Command, Delivery, Effect, Input, LocalTime, Message, Record, Replica, Role, ServerId, ServerSet, Slot,
+    Value, View,
 };
 
 /// An invariant that does not hold.
@@ -20,12 +17,17 @@ pub enum Violation {
     PromiseFell(View, View),
     /// The first slot was applied, and the log is committed without a gap only up to the second.
     AppliedPastGap(Slot, Slot),
-    /// The guard `choose`: a leader has committed this slot without a quorum's votes, or after the end of its epoch.
-    NotChosen(Slot),
-    /// The guard `in_epoch`: the server leads this view, whose epoch has ended.
-    LeadsEndedEpoch(View),
-    /// The guard `serve`: a read was served without a lease or a confirmed view, or before the reported slots were applied.
-    StaleRead,
+}
+
+/// A broken guard of the proof. Each is restated from a leader's log and members, without `Rules`, so a mistake must be made twice.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Guard {
+    /// A leader has committed this slot without a quorum's votes, or after the end of its epoch.
+    Choose(Slot),
+    /// The server leads this view, whose epoch has ended.
+    InEpoch(View),
+    /// A read was served without a lease or a confirmed view, or before the reported slots were applied.
+    Serve,
 }
 
 /// What a server's state allows its next call. Work it out before the call.
@@ -45,8 +47,8 @@ pub struct Allowed {
 impl Allowed {
     /// For a call that brings neither votes nor chosen values.
     pub fn of<V: Value, R>(replica: &Replica<V, R>) -> Self {
-        let (promised, committed, own) =
-            (replica.durable.promised, replica.history().committed(), leading(replica));
+        let (promised, committed) = (replica.durable.promised, replica.history().committed());
+        let own = if let Role::Leading(own) = &replica.role { Some(own) } else { None };
         let led =
             own.map(|it| (it.view, it.reported, it.reads.front().map_or(u64::MAX, |it| it.after_round)));
         let lease = own.map_or((None, 0), |it| (it.lease.until, it.lease.confirmed));
@@ -92,7 +94,7 @@ impl Allowed {
     /// Counts a leader's votes, with those of `run`, up to the first slot that is not chosen.
     fn counted<V: Value, R>(replica: &Replica<V, R>, from: ServerId, run: Votes) -> Self {
         let (allowed, members) = (Self::of(replica), &replica.epoch.membership);
-        let Some(own) = leading(replica) else { return allowed };
+        let Role::Leading(own) = &replica.role else { return allowed };
         let mut proposals = own.proposals.range(allowed.committed.next()..).peekable();
         let is_chosen = |slot: &Slot| {
             let mut votes = proposals.next_if(|it| it.0 == slot).map_or(ServerSet::EMPTY, |it| it.1.votes);
@@ -106,20 +108,18 @@ impl Allowed {
         Self { told: Slot::NONE, chosen: chosen.unwrap_or(allowed.committed), ..allowed }
     }
 
-    /// Checks the server after the call, which it made at `now`. After a violation, the effects must not be carried out.
-    pub fn check<V: Value, R>(
-        self,
-        it: &Replica<V, R>,
-        now: LocalTime,
-        effects: &[Effect<V>],
-    ) -> Option<Violation> {
+    /// Checks the server after the call. After a violation, the effects must not be carried out.
+    pub fn check<V: Value, R>(self, it: &Replica<V, R>) -> Option<Violation> {
+        let (promised, committed) = (it.durable.promised, it.history().committed());
+        let fell = (promised < self.promised).then_some(Violation::PromiseFell(self.promised, promised));
+        fell.or((it.applied > committed).then_some(Violation::AppliedPastGap(it.applied, committed)))
+    }
+
+    /// The same for the guards, if the call was made at `now`.
+    pub fn guard<V: Value, R>(self, it: &Replica<V, R>, now: LocalTime, done: &[Effect<V>]) -> Option<Guard> {
         let after = Self::of(it);
-        if after.promised < self.promised {
-            return Some(Violation::PromiseFell(self.promised, after.promised));
-        } else if it.applied > after.committed {
-            return Some(Violation::AppliedPastGap(it.applied, after.committed));
-        } else if let Some((view, ..)) = after.led.filter(|led| led.0.epoch != it.epoch.name) {
-            return Some(Violation::LeadsEndedEpoch(view));
+        if let Some((view, ..)) = after.led.filter(|led| led.0.epoch != it.epoch.name) {
+            return Some(Guard::InEpoch(view));
         }
         let (view, reported, oldest_read) = self.led?;
         let ends_epoch = |slot| matches!(it.history().committed_command(Slot(slot)), Some(Command::Change(it)) if it.replaces == view.epoch);
@@ -128,24 +128,20 @@ impl Allowed {
         let (until, confirmed) =
             if after.led.is_some_and(|led| led.0 == view) { after.lease } else { self.lease };
         let may_serve = it.applied >= reported && (Some(now) < until || confirmed > oldest_read);
-        effects.iter().find_map(|effect| match *effect {
+        done.iter().find_map(|effect| match *effect {
             Effect::Persist(Record::Committed(slot) | Record::Learnt { slot, .. }) if slot > self.told => {
-                (slot > self.chosen || is_void(slot)).then_some(Violation::NotChosen(slot))
+                (slot > self.chosen || is_void(slot)).then_some(Guard::Choose(slot))
             }
-            Effect::Deliver(Delivery::Serve(_)) if !may_serve => Some(Violation::StaleRead),
+            Effect::Deliver(Delivery::Serve(_)) if !may_serve => Some(Guard::Serve),
             _ => None,
         })
     }
 }
 
-fn leading<V, R>(replica: &Replica<V, R>) -> Option<&Leading<V>> {
-    if let Role::Leading(leading) = &replica.role { Some(leading) } else { None }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::{NOW, OTHER, commit, give, open, start, three};
+    use crate::testing::{OTHER, commit, give, open, start, three};
 
     #[test]
     fn a_commit_may_repeat_a_committed_slot_and_may_not_contradict_it() {
@@ -162,9 +158,9 @@ mod tests {
     fn a_fallen_promise_and_a_slot_applied_past_a_gap_are_violations() {
         let (mut replica, view) = (start(three()), View::new(1, OTHER));
         let (allowed, fell) = (Allowed::of(&replica), Violation::PromiseFell(view, View::NONE));
-        assert_eq!(allowed.check(&replica, NOW, &[]), None);
-        assert_eq!(Allowed { promised: view, ..allowed }.check(&replica, NOW, &[]), Some(fell));
+        assert_eq!(allowed.check(&replica), None);
+        assert_eq!(Allowed { promised: view, ..allowed }.check(&replica), Some(fell));
         replica.applied = Slot(2);
-        assert_eq!(allowed.check(&replica, NOW, &[]), Some(Violation::AppliedPastGap(Slot(2), Slot::NONE)));
+        assert_eq!(allowed.check(&replica), Some(Violation::AppliedPastGap(Slot(2), Slot::NONE)));
     }
 }

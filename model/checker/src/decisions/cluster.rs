@@ -118,19 +118,14 @@ fn sample(task: Task<'_>, runs: usize, probes: &[&'static str], run: fn(&mut Clu
         }
         cluster.around
     };
-    let told = |sample: Sample| {
+    let told = |sample: Sample, taken: usize| {
         let Surroundings { setting, oracle, .. } = take(sample.seed, sample.number, Some(&sample.kept));
         let setting = format!("Sampled run {} of seed {}. {setting}", sample.number, sample.seed);
-        oracle.violation.map(|(fault, steps)| Run {
-            setting,
-            steps,
-            fault,
-            sample: Some(sample),
-            ..Run::default()
-        })
+        let run = oracle.violation.map(|(fault, steps)| Run { setting, steps, fault });
+        SearchResult { run, sample: Some(sample), ..after(taken) }
     };
     if let Some(sample) = task.only {
-        return SearchResult { run: told(sample.clone()), ..after(1) };
+        return told(sample.clone(), 1);
     }
     for (taken, number) in (0..runs).zip(0..) {
         if let Some(reason) = task.must_end(0) {
@@ -146,7 +141,7 @@ fn sample(task: Task<'_>, runs: usize, probes: &[&'static str], run: fn(&mut Clu
                     .filter(|it| it.0 == fault && it.1.len() <= steps.len())
                     .map(|_| choices.taken)
             });
-            return SearchResult { run: told(Sample { seed: task.seed, number, kept }), ..after(taken + 1) };
+            return told(Sample { seed: task.seed, number, kept }, taken + 1);
         }
     }
     SearchResult { unreached, ..after(runs) }

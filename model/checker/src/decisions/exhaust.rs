@@ -133,7 +133,7 @@ fn search(task: Task<'_>, initial: &dyn Fn() -> Vec<State>, probes: &[&'static s
         Ok(initial) => initial,
         Err(panic) => {
             let run =
-                Run { setting: "The model begins.".into(), fault: Run::fault_of(&panic), ..Run::default() };
+                Run { setting: "The model begins.".into(), steps: Vec::new(), fault: Run::fault_of(&panic) };
             return SearchResult { run: Some(run), ..SearchResult::default() };
         }
     };
@@ -154,12 +154,13 @@ fn search(task: Task<'_>, initial: &dyn Fn() -> Vec<State>, probes: &[&'static s
     });
     // stateright takes the steps again to rebuild a run.
     checker.model().must_end.store(false, Ordering::Relaxed);
+    let mut states_of_run = Vec::new();
     let run = checker.discovery(CLAIM).map(|path| {
         let (fault, path) = (path.last_state().fault.unwrap_or_default(), path.into_vec());
         let steps =
             path.iter().filter_map(|(state, step)| Some(state.world.told(step.as_ref()?.0))).collect();
-        let states = path[1..].iter().map(|(state, _)| format!("{:?}", state.world)).collect();
-        Run { setting: path[0].0.world.to_string(), steps, states, fault, sample: None }
+        states_of_run = path[1..].iter().map(|(state, _)| format!("{:?}", state.world)).collect();
+        Run { setting: path[0].0.world.to_string(), steps, fault }
     });
     let (incomplete, reached) = (incomplete.into_inner(), checker.model().reached.load(Ordering::Relaxed));
     let is_whole = run.is_none() && incomplete.is_none();
@@ -171,6 +172,7 @@ fn search(task: Task<'_>, initial: &dyn Fn() -> Vec<State>, probes: &[&'static s
     SearchResult {
         states: checker.unique_state_count(),
         run,
+        states_of_run,
         unreached,
         incomplete,
         ..SearchResult::default()

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use foldhash::HashSet;
 use serde::{Deserialize, Serialize};
-use spec::internal::assertions::Violation;
+use spec::internal::assertions::{Guard, Violation};
 use spec::internal::checkpoint;
 use spec::{
     Config, Durable, Effect, Effects, Input, LocalTime, Message, Record, Replica, Role, ServerId, ServerSet,
@@ -12,7 +12,7 @@ use spec::{
 };
 
 use super::Judging;
-use super::event::{Event, Step, continues};
+use super::event::{Event, FOR_GOOD, Step, continues};
 use super::loss::Loss;
 use super::setting::{Setting, TERM, up_to};
 use crate::random::Random;
@@ -92,6 +92,7 @@ pub(super) struct Cluster<'a> {
     pub(super) has_unequal_batch: bool,
     /// Why a real server would have stopped itself in the latest step.
     pub(super) failed_assertion: Option<Violation>,
+    pub(super) broken_guard: Option<Guard>,
 }
 
 impl<'a> Cluster<'a> {
@@ -149,6 +150,7 @@ impl<'a> Cluster<'a> {
             loses_one_in,
             has_unequal_batch: false,
             failed_assertion: None,
+            broken_guard: None,
         }
     }
 
@@ -260,13 +262,12 @@ impl<'a> Cluster<'a> {
     /// Lets an event happen that was not scheduled.
     pub(super) fn take(&mut self, at: i64, id: ServerId, event: Event) -> Step {
         self.now = at;
-        let (now, step) =
-            (self.clock(id, at), Step { at, server: id, event, effects: Vec::new(), state: String::new() });
+        let (now, step) = (self.clock(id, at), Step { at, server: id, event, effects: Vec::new() });
         let mut effects = self.give(&step, now);
         let (server, event) = (&mut self.servers[usize::from(id.0)], &step.event);
         match event {
             Event::Input(_) | Event::Batch(_) | Event::Compact => {}
-            Event::Stop => {
+            Event::Cut { until: FOR_GOOD, .. } => {
                 self.stopped.insert(id);
                 self.queue.retain(|_, (at, _)| *at != id);
             }
@@ -305,11 +306,15 @@ impl<'a> Cluster<'a> {
         let effects: Vec<_> = effects.drain().collect();
         effects.iter().for_each(|effect| self.carry_out(id, effect.clone()));
         self.unfinished = None;
-        let state = if self.shows_states { self.state_of(id) } else { String::new() };
-        Step { effects, state, ..step }
+        Step { effects, ..step }
     }
 
-    fn state_of(&self, server: ServerId) -> String {
+    /// A server in words, if the run shows states.
+    pub(super) fn state_of(&self, server: ServerId) -> Option<String> {
+        self.shows_states.then(|| self.describe(server))
+    }
+
+    fn describe(&self, server: ServerId) -> String {
         let (replica, has_lease) =
             (self.replica(server), self.replica(server).holds_lease(self.clock(server, self.now)));
         let voters: Vec<_> = replica.epoch().membership.voters.iter().map(|it| it.0).collect();
@@ -359,10 +364,10 @@ impl<'a> Cluster<'a> {
         });
         let allowed = event.allowed(replica);
         let effects = event.give(replica, now);
-        let violation = allowed.map_or_else(Some, |it| it.check(replica, now, effects.as_slice()));
+        self.failed_assertion = allowed.map_or_else(Some, |it| it.check(replica));
         // A guard stops a variant before its harm, which the run is to show.
-        self.failed_assertion =
-            violation.filter(|it| !is_guard(*it) || replica.rules().0 == RuleSet::default());
+        let guarded = allowed.ok().filter(|_| replica.rules().0 == RuleSet::default());
+        self.broken_guard = guarded.and_then(|it| it.guard(replica, now, effects.as_slice()));
         twin::demand(expected.is_none_or(|it| it == effects));
         effects
     }
@@ -447,9 +452,4 @@ impl<'a> Cluster<'a> {
         };
         self.schedule(at, to, event);
     }
-}
-
-/// Whether a violation is of a guard of the proof, so that nothing else has gone wrong yet.
-pub(super) fn is_guard(violation: Violation) -> bool {
-    matches!(violation, Violation::NotChosen(_) | Violation::LeadsEndedEpoch(_) | Violation::StaleRead)
 }

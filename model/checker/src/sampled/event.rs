@@ -10,6 +10,9 @@ use spec::{Delivery, Effect, Effects, Input, LocalTime, Message, ReadId, Record,
 use crate::scope::Value;
 use crate::variants::rules::Recording;
 
+/// The end of a cut that never ends. To the others its server is down, so that takes no more steps.
+pub const FOR_GOOD: i64 = i64::MAX;
+
 /// Something that happens at one server.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -28,8 +31,6 @@ pub enum Event {
     Wipe,
     /// The server restarts without its open votes, and perhaps without its snapshot.
     Damage { snapshot: bool },
-    /// The server goes down for good.
-    Stop,
     /// The server's clock jumps ahead by a grant term.
     Leap,
     /// Until this time no message gets out of the server, or else none gets in. Each is lost, or waits until then.
@@ -108,8 +109,6 @@ pub struct Step {
     pub server: ServerId,
     pub event: Event,
     pub effects: Vec<Effect<Value>>,
-    /// The server afterwards, in words, if the run shows states.
-    pub state: String,
 }
 
 impl Step {

@@ -83,6 +83,7 @@ impl<'a, 'b> Long<'a, 'b> {
         let verdict = self.oracle.judge(&step, self.cluster);
         self.operator.see(&step);
         self.clients.hear(&step);
+        self.run.states.extend(self.cluster.state_of(step.server));
         self.run.steps.push(step);
         verdict
     }

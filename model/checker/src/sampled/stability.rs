@@ -23,7 +23,7 @@ const END: i64 = 4 * TERM.0;
 
 /// Runs a new cluster, and adds its steps to `run`. Harm is told in preference to an earlier step that the machine refuses.
 pub(super) fn judge(cluster: &mut Cluster<'_>, skipped: &[&str], run: &mut Run) -> Result<(), Fault> {
-    let Run { steps, choices, .. } = run;
+    let Run { steps, states, choices, .. } = run;
     let harm = |why: String| (STABLE_LEADER, why);
     schedule::elect(cluster).map_err(harm)?;
     schedule::plan(cluster, END, choices);
@@ -39,6 +39,7 @@ pub(super) fn judge(cluster: &mut Cluster<'_>, skipped: &[&str], run: &mut Run) 
             machine = Err((steps.len() + 1, why));
         }
         let verdict = claims.after(&step, cluster);
+        states.extend(cluster.state_of(step.server));
         steps.push(step);
         verdict.map_err(harm)?;
     }

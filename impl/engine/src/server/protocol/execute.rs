@@ -3,14 +3,14 @@
 use std::collections::VecDeque;
 
 use spec::internal::apply::Trust;
-use spec::internal::assertions::Violation;
+use spec::internal::assertions::{Guard, Violation};
 use spec::internal::{MessageBatch, SendBatch};
 use spec::{
     Command, Effect, Effects, Input, LocalTime, Message, Record, ServerId, ServerSet, Slot, Span, Timer, When,
 };
 
 use super::journal::Journal;
-use crate::handlers::{self, Call};
+use crate::handlers::{self, Call, FailedAssertion};
 use crate::payload::Payload;
 use crate::reason::Reason;
 use crate::rng::Rng;
@@ -34,7 +34,7 @@ pub(crate) struct Io<D, N> {
     pub(crate) rules: RuleSet,
     pub(crate) trusts: Trusts,
     /// The first violation, and its group. No effect is executed after it.
-    violation: Option<(u16, Violation)>,
+    violation: Option<(u16, FailedAssertion)>,
     /// Messages from this server to itself.
     to_self: VecDeque<(u16, MessageBatch<Payload>)>,
     /// The effect buffer; empty between calls, and kept to reuse its allocation.
@@ -107,20 +107,24 @@ impl<D: Storage, N: Network> Io<D, N> {
     pub(crate) fn check_assertions(&self) -> Result<(), Reason> {
         let Some((group, violation)) = self.violation else { return Ok(()) };
         let what = match violation {
-            Violation::Contradiction(peer, slot) => {
+            FailedAssertion::Invariant(Violation::Contradiction(peer, slot)) => {
                 format!("server {peer} has committed another value for slot {slot} than this server")
             }
-            Violation::PromiseFell(from, to) => format!("the promised view has fallen from {from} to {to}"),
-            Violation::AppliedPastGap(slot, last) => {
+            FailedAssertion::Invariant(Violation::PromiseFell(from, to)) => {
+                format!("the promised view has fallen from {from} to {to}")
+            }
+            FailedAssertion::Invariant(Violation::AppliedPastGap(slot, last)) => {
                 format!("slot {slot} was to be applied, but the log has a gap after slot {last}")
             }
-            Violation::NotChosen(slot) => {
+            FailedAssertion::Guard(Guard::Choose(slot)) => {
                 format!("slot {slot} was to be committed without the votes of a quorum of its epoch")
             }
-            Violation::LeadsEndedEpoch(view) => {
+            FailedAssertion::Guard(Guard::InEpoch(view)) => {
                 format!("this server leads view {view}, whose epoch has ended")
             }
-            Violation::StaleRead => "a read was to be served that might have missed an update".into(),
+            FailedAssertion::Guard(Guard::Serve) => {
+                "a read was to be served that might have missed an update".into()
+            }
         };
         Err(Reason::Invariant(format!("group {group}: {what}")))
     }

@@ -7,7 +7,7 @@ use spec::{Change, Command, Effect, Input, Membership, Message, Record, Role, Se
 use super::Long;
 use crate::sampled::Fault;
 use crate::sampled::cluster::Cluster;
-use crate::sampled::event::Event;
+use crate::sampled::event::{Event, FOR_GOOD};
 use crate::sampled::loss::Loss;
 use crate::sampled::setting::{TERM, any_quorums};
 use crate::step::timers::TIMERS;
@@ -154,7 +154,7 @@ impl Faults {
         for _ in 0..long.cluster.random.pick(&[0, 1, 1, 3]) {
             let either = [long.cluster.likely_leader(), any_server(long.cluster)];
             let server = long.cluster.random.pick(&either);
-            long.take(server, Event::Stop)?;
+            long.take(server, Event::Cut { outwards: true, until: FOR_GOOD })?;
         }
         Ok(())
     }

@@ -5,7 +5,7 @@ use spec::{Change, Command, Input, Membership, Role, ServerId, ServerSet, Slot};
 
 use super::oracle::Oracle;
 use crate::sampled::cluster::Cluster;
-use crate::sampled::event::{Event, Step};
+use crate::sampled::event::{Event, FOR_GOOD, Step};
 
 #[derive(Default)]
 pub(super) struct Operator {
@@ -43,7 +43,7 @@ impl Operator {
                         .failed
                         .is_none_or(|failed| failed == server || is_well([failed, server], cluster, oracle))
             }
-            Event::Stop => self.can_spare(server, cluster),
+            Event::Cut { until: FOR_GOOD, .. } => self.can_spare(server, cluster),
             _ => true,
         }
     }

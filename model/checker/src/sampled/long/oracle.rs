@@ -10,7 +10,7 @@ use spec::{
 };
 
 use crate::sampled::Fault;
-use crate::sampled::cluster::{Cluster, is_guard};
+use crate::sampled::cluster::Cluster;
 use crate::sampled::event::{Event, Step};
 use crate::sampled::setting::Setting;
 use crate::scope::Value;
@@ -120,8 +120,13 @@ impl<'a> Oracle<'a> {
         self.judge_marks(step)?;
         self.judge_answers(step)?;
         if let Some(violation) = cluster.failed_assertion {
-            self.demand(if is_guard(violation) { "refinement" } else { "agreement" }, false, &|| {
+            self.demand("agreement", false, &|| {
                 format!("server {} would stop itself: {violation:?}", step.server)
+            })?;
+        }
+        if let Some(guard) = cluster.broken_guard {
+            self.demand(REFINEMENT, false, &|| {
+                format!("server {} would stop itself at the guard {guard:?}", step.server)
             })?;
         }
         let holds = |it: &ServerId| cluster.replica(*it).holds_lease(cluster.clock(*it, step.at));

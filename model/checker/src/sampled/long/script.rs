@@ -173,7 +173,7 @@ impl Script {
 }
 
 /// Tries each way to shorten a run once. `attempt` returns the cues that were taken, if the run still fails.
-fn shorten_once(mut best: Vec<Cue>, attempt: &dyn Fn(&[Cue], Matching) -> Option<Vec<Cue>>) -> Vec<Cue> {
+fn shorten_once(mut best: Vec<Cue>, attempt: &impl Fn(&[Cue], Matching) -> Option<Vec<Cue>>) -> Vec<Cue> {
     best =
         attempt(&best.iter().flat_map(Cue::singly).collect::<Vec<_>>(), Matching::ByOrigin).unwrap_or(best);
     // A server that stands at once needs no pre-votes.
