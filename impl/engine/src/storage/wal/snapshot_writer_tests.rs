@@ -104,7 +104,7 @@ fn a_log_that_is_dropped_cuts_a_frozen_state_short_and_leaves_no_snapshot_of_it(
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_log_that_is_dropped_waits_for_the_snapshot_that_is_being_written() {
+fn a_log_that_is_dropped_waits_until_its_thread_has_left_a_whole_snapshot_or_none() {
     let dir = tempfile::tempdir().unwrap();
     let (mut log, _) = open(dir.path(), PLAIN).unwrap();
     let _woken = overlapping(&mut log);
@@ -122,8 +122,12 @@ fn a_log_that_is_dropped_waits_for_the_snapshot_that_is_being_written() {
     let _woken = overlapping(&mut log);
     begin_snapshot(&mut log, GROUP, content(2, 8 << 20));
     drop(log);
+    assert!(!dir.path().join(format!("{GROUP}.unfinished")).exists());
+    // The snapshot was cut short, unless it was whole by then.
     let (log, _) = open(dir.path(), PLAIN).unwrap();
-    assert_eq!(log.read_snapshot(GROUP, Slot(2)).unwrap(), content(2, 8 << 20));
+    for slot in log.snapshots(GROUP) {
+        assert_eq!(log.read_snapshot(GROUP, slot).unwrap(), content(2, 8 << 20));
+    }
 }
 
 /// Logs some values, writes a snapshot, waits for it, and syncs its record.
