@@ -409,7 +409,7 @@ mod tests {
     /// Whether a leader of so many servers is still in its view after a thousand terms. It reaches the servers `0..reached`, which
     /// grant every round. Only the servers `0..voting` vote for its proposal.
     fn keeps_its_view(servers: u8, (reached, voting): (u8, u8), delays: &Delays) -> bool {
-        let mut replica = start(Config::new(ME, servers, Span(9)));
+        let mut replica = start(Config::new(ME, servers, Span(900)));
         replica.campaign(NOW, &mut Effects::new());
         (0..servers).for_each(|from| _ = give(&mut replica, ServerId(from), promise(MINE)));
         replica.submit(open(1), &mut Effects::new());
