@@ -40,6 +40,13 @@ pub struct Setting {
 }
 
 impl Setting {
+    /// No server is timely, timers are punctual, and inputs come one by one.
+    pub(crate) fn plain(servers: u8, config: Config) -> Self {
+        let (timely, delay, sync, lateness, lag, own_late, batches, compares, disks_fail) =
+            Default::default();
+        Self { servers, config, timely, delay, sync, lateness, lag, own_late, batches, compares, disks_fail }
+    }
+
     pub(super) fn draw(kind: Kind, random: &mut Random) -> Self {
         let servers = random.pick(&[3, 3, 4, 5, 5, 7]);
         let founders = if kind == Kind::Long { random.pick(&[3, servers.min(5)]) } else { servers };
@@ -51,19 +58,11 @@ impl Setting {
             (config.phase1_quorum, config.phase2_quorum) =
                 random.pick(&[(2, founders - 1), (founders - 1, 2)]);
         }
-        let (timely, own_late) = (ServerSet::EMPTY, random.one_in(3));
         let it = Self {
-            servers,
-            config,
-            timely,
-            delay: 0,
-            sync: 0,
-            lateness: 0,
-            lag: 0,
-            own_late,
-            batches: false,
+            own_late: random.one_in(3),
             compares: true,
             disks_fail: true,
+            ..Self::plain(servers, config)
         };
         match kind {
             Kind::TimelyQuorum => it.with_timely_quorum(random),
