@@ -7,6 +7,7 @@ pub(crate) mod membership;
 pub mod merge;
 pub(crate) mod message_batch;
 pub(crate) mod pre_vote;
+pub(crate) mod read_window;
 pub(crate) mod repair;
 pub(crate) mod report;
 pub mod shard;

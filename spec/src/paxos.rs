@@ -1,4 +1,6 @@
-//! Paxos with leases, as the thesis has it. Read in this order:
+//! Paxos with leases, as *the thesis* has it: Long Kai, *Empirical study of unstable leaders in Paxos*, University of Illinois, 2013.
+//! Figures and sections that the code cites are those of the thesis. Each decision on which safety rests is a function of `rules.rs`.
+//! Read in this order:
 //!
 //! | file | in the thesis |
 //! | --- | --- |

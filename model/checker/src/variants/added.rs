@@ -18,7 +18,7 @@ macro_rules! table {
 
 /// Defaults for the mistakes of earlier releases, which kept a group waiting.
 const WAITED: Description = Description {
-    source: "found by exploring this protocol",
+    source: "this protocol",
     falls: Some("recoverability"),
     refused: "(safe: nothing gets done)",
     ..BASE
@@ -26,9 +26,18 @@ const WAITED: Description = Description {
 
 /// Defaults for the mistakes of earlier releases that left a group without a leader for a term.
 const UNSTABLE: Description = Description {
-    source: "found by the proof",
+    source: "this protocol",
     falls: Some("stable leader"),
     refused: "(safe: it is about stability)",
+    ..BASE
+};
+
+/// Defaults for the mistakes in a leader's [`ReadWindow`](spec::internal::ReadWindow).
+const WINDOW: Description = Description {
+    source: "no system",
+    rule: "boundary: the read window",
+    falls: Some("batches"),
+    refused: "(not in the machine, where every read is a step)",
     ..BASE
 };
 
@@ -60,7 +69,7 @@ table![
         name: "snapshots-for-ever",
         deviation: "after installing a snapshot, a recovering server waits for its timer; by then the others \
                     have compacted their logs again",
-        source: "found by the simulation",
+        source: "this protocol",
         rule: "asks_after_snapshot",
         scope: "lost-under-load",
         ..WAITED
@@ -77,7 +86,7 @@ table![
         name: "pieces-across-epochs",
         deviation: "after a membership change, a recovering server asks for the next piece of a report \
                     before the new voters have noted its incarnation",
-        source: "found by exploring this protocol",
+        source: "this protocol",
         rule: "asks_for_next_piece",
         scope: "lost-change-pieces",
         falls: Some("refinement"),
@@ -88,7 +97,7 @@ table![
         name: "change-forgets-disk",
         deviation: "a leader that has never heard from a recovered voter names that voter's old disk in a \
                     membership change, so the voter must recover again",
-        source: "found by a storm",
+        source: "this protocol",
         rule: "incarnation_to_name",
         scope: "lost-two-changes",
         ..WAITED
@@ -97,7 +106,7 @@ table![
         name: "attempt-while-recovering",
         deviation: "a leader that a snapshot brings into the next epoch attempts a view there, although it \
                     must recover its lost disk again",
-        source: "found by exploring this protocol",
+        source: "this protocol",
         rule: "may_attempt",
         scope: "same-one-lease-snapshot-lost",
         falls: Some("refinement"),
@@ -108,7 +117,7 @@ table![
         name: "lease-across-epochs",
         deviation: "a new leader holds a lease before it has committed the membership change that its \
                     promises reported",
-        source: "found by exploring this protocol",
+        source: "this protocol",
         rule: "lease_is_exclusive",
         scope: "shrink-rival-lease",
         falls: Some("lease exclusivity"),
@@ -141,7 +150,7 @@ table![
     ReporterOfAnyEpoch {
         name: "reporter-of-any-epoch",
         deviation: "a server reports to a recovery in an epoch that it does not take part in",
-        source: "found by the proof",
+        source: "this protocol",
         rule: "may_report",
         scope: "same-one-lost",
         falls: Some("refinement"),
@@ -151,7 +160,7 @@ table![
     ReportOfAnyEpoch {
         name: "report-of-any-epoch",
         deviation: "a recovering server counts a report that may answer its question of an earlier epoch",
-        source: "found by the proof",
+        source: "this protocol",
         rule: "epoch_of_recovery",
         scope: "same-one-lost",
         falls: Some("refinement"),
@@ -161,7 +170,7 @@ table![
     OwnTermUnreported {
         name: "own-term-unreported",
         deviation: "a report to a recovery leaves out the term of a lease that its sender has asked for",
-        source: "found by the proof",
+        source: "this protocol",
         rule: "term_to_report",
         scope: "two-one-lease-lost",
         falls: Some("refinement"),
@@ -171,7 +180,7 @@ table![
     ReadsDropped {
         name: "reads-dropped",
         deviation: "a leader that leaves its view forgets the reads that wait, and does not refuse them",
-        source: "planted to test the checker",
+        source: "no system",
         rule: "boundary: refusals of reads",
         scope: "two-rival-read",
         falls: Some("answers"),
@@ -181,7 +190,7 @@ table![
     LatePrepareAsserted {
         name: "late-prepare-asserted",
         deviation: "an acceptor asserts that no Prepare is below its promise",
-        source: "planted to test the checker",
+        source: "no system",
         rule: "may_promise",
         scope: "three-leaders",
         falls: Some("no panic"),
@@ -191,7 +200,7 @@ table![
     BatchCutShort {
         name: "batch-cut-short",
         deviation: "a server takes only the first message of a batch",
-        source: "planted to test the checker",
+        source: "no system",
         rule: "boundary: batches",
         scope: "evicted",
         falls: Some("batches"),
@@ -216,7 +225,7 @@ table![
     NoPatience {
         name: "no-patience",
         deviation: "a leader counts too few renewals to a term, and leaves its view before any answer can arrive",
-        source: "planted to test the checker",
+        source: "no system",
         rule: "renewals_per_term",
         scope: "two-rival-read",
         ..WAITED
@@ -224,7 +233,7 @@ table![
     CheckpointForgetsPromise {
         name: "checkpoint-forgets-promise",
         deviation: "a server that trims its log keeps only the promises that its votes imply",
-        source: "planted to test the checker",
+        source: "no system",
         rule: "boundary: the records of a checkpoint",
         scope: "three-leaders",
         falls: Some("checkpoints"),
@@ -256,7 +265,7 @@ table![
     BackoffDespiteValues {
         name: "backoff-despite-values",
         deviation: "a server that is removed while it recovers waits for its longest back-off after each list of chosen values",
-        source: "found by a sampled run",
+        source: "this protocol",
         rule: "asks_after_values",
         scope: "lost-removed",
         ..WAITED
@@ -264,7 +273,7 @@ table![
     LearntChangeOverlooked {
         name: "learnt-change-overlooked",
         deviation: "a leader that has learnt a membership change above a gap commits later slots with votes of the old members",
-        source: "found by a sampled run",
+        source: "this protocol",
         rule: "applies_slots_learnt_ahead",
         scope: "change-gap",
         falls: Some("learnt is chosen"),
@@ -274,10 +283,28 @@ table![
     ChosenValuesTakeRoom {
         name: "chosen-values-take-room",
         deviation: "chosen values above a gap use up an acceptor's room for votes, so its leader waits until the gap is closed",
-        source: "found by a storm",
+        source: "this protocol",
         rule: "chosen_values_take_room",
         scope: "learnt-ahead",
         falls: Some("answers"),
         ..WAITED
+    },
+    WindowBeforeReported {
+        name: "window-before-reported",
+        deviation: "a new leader lets other threads read as soon as it has a lease, before it has applied what its promises reported",
+        scope: "reads",
+        ..WINDOW
+    },
+    WindowUntilGrantsEnd {
+        name: "window-until-grants-end",
+        deviation: "a leader lets other threads read for as long as its grants last, and not only for its lease",
+        scope: "lease-gap",
+        ..WINDOW
+    },
+    WindowOfReportedSlot {
+        name: "window-of-reported-slot",
+        deviation: "a leader lets other threads read a state that lacks the updates of its own view",
+        scope: "lease-gap",
+        ..WINDOW
     },
 ];
