@@ -10,7 +10,8 @@
 //! | create its data directory, once | [`data::init`] |
 //! | run it | [`Node`] |
 //! | propose and read, from any thread or task | [`Handle`](node::Handle), whose results are [`Pending`](pending::Pending) |
-//! | do so from another process | [`Client`] |
+//! | read the state that your program shares with its machine | [`Handle::read_fresh`](node::Handle::read_fresh) |
+//! | propose and read from another process | [`Client`] |
 //! | find out why something failed | [`Reason`], and [`Stopped`](server::Stopped) if a node has ended |
 //! | test your machine under faults | [`Simulation`](sim::Simulation) |
 //! | back up and restore | [`backup`] |

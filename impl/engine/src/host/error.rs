@@ -20,8 +20,8 @@ pub enum NodeError {
          is a marker that only servers may write. Nothing was changed"
     )]
     Stopped,
-    /// The group is removed.
-    #[error("that group was removed. Nothing was changed")]
+    /// The group is removed; or a fresh read has found no copy of it at this server.
+    #[error("that group was removed, or this server has no copy of it. Nothing was changed")]
     Removed,
     /// Too many requests are pending, so this one was not sent. Behind several leaders, also a read that found no executor.
     #[error(

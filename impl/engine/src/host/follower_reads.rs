@@ -1,5 +1,4 @@
-//! Bounds the clients' reads that wait at a follower or learner for their [read index](spec::internal::read_index). The leader
-//! gives that as the slot of its answer to an empty query.
+//! Bounds the clients' reads that wait at a follower or learner for their [read index](spec::internal::read_index).
 
 use spec::internal::read_index::Reads;
 use spec::{LocalTime, Span};

@@ -5,7 +5,7 @@ use std::io::{BufReader, Read as _};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use leasehold_engine::host::Done;
-use leasehold_engine::internal::{Failure, Taken, frozen_state};
+use leasehold_engine::internal::{Era, Failure, Taken, frozen_state};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::state_machine::{ANSWER_BYTES_MAX, Frozen, NotASnapshot, StateMachine};
 use leasehold_engine::storage::snapshot::Content;
@@ -23,6 +23,8 @@ pub(super) type State = Box<dyn Any + Send>;
 pub(super) enum OwnRead {
     Query(Payload, Done<Vec<u8>>),
     Backup(Done<Taken>),
+    /// The program reads the state itself.
+    Fresh(Done<Era>),
 }
 
 pub(super) enum Call {
@@ -59,7 +61,7 @@ impl Call {
             Self::Apply(..) => "apply",
             Self::Recall(..) => "recall",
             Self::SetOrigin(_) => "set_origin",
-            Self::Query(_) | Self::Own(OwnRead::Query(..), _) => "query",
+            Self::Query(_) | Self::Own(OwnRead::Query(..) | OwnRead::Fresh(_), _) => "query",
             Self::Snapshot | Self::Own(OwnRead::Backup(_), _) => "snapshot",
             Self::Restore(_) => "restore",
             Self::Install(..) => "install",
@@ -101,6 +103,7 @@ impl Call {
                 drop(done.send(Ok(frozen_state(machine).map(|state| (head, state)))));
                 Outcome::Told
             }
+            Self::Own(OwnRead::Fresh(_), _) => unreachable!("the executor answers it"),
             Self::Snapshot => Outcome::Frozen(frozen_state(machine)),
             Self::Restore(checkpoint) => restore(machine, checkpoint)?,
             Self::Install(position, mut state) => {

@@ -4,6 +4,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use leasehold_engine::host::NodeError;
+use leasehold_engine::internal::{Publisher, QueryOrder};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::state_machine::{Frozen, NotASnapshot};
 use spec::internal::apply::{Applier, MachineInfo, RestorePlan, Step, StoredTrust};
@@ -36,6 +38,8 @@ pub(super) struct Executor {
     /// The updates that it has passed. While the machine lacks a state they are only counted, to find the log's end.
     applied: u64,
     pub(super) applier: Applier,
+    /// None unless a program may read the state itself.
+    pub(super) publisher: Option<Publisher>,
     /// A round that had not begun at some moment since the start, until it is reached.
     end_round: Option<u64>,
     /// The slot of a checkpoint that it has restored, until the comparison is told.
@@ -49,6 +53,7 @@ pub(super) struct Executor {
     results: Results,
     reads: Reads,
     own_reads: VecDeque<OwnRead>,
+    query_order: QueryOrder,
     snapshot: Option<Sender<(Position, Frozen)>>,
     time: Option<(ServerId, Sender<Vec<u8>>)>,
     loading: Option<(Position, Receiver<Result<State, NotASnapshot>>)>,
@@ -71,6 +76,7 @@ impl Executor {
             offsets: vec![0; groups.into()],
             applied: 0,
             applier: Applier::start(StoredTrust::default(), MachineInfo::default(), || false),
+            publisher: None,
             end_round: None,
             restored: None,
             batch: None,
@@ -80,6 +86,7 @@ impl Executor {
             results: Results::default(),
             reads: Reads::default(),
             own_reads: VecDeque::new(),
+            query_order: QueryOrder::default(),
             snapshot: None,
             time: None,
             loading: None,
@@ -121,8 +128,14 @@ impl Executor {
             let is_query = self.next.as_ref().is_some_and(|call| call.method() == "query");
             let since = self.busy.filter(|_| !is_query).map_or(self.now, |(since, _)| since);
             self.busy = self.next.as_ref().map(|call| (since, call.method()));
+            self.publish_trust();
         }
         self.next.is_some()
+    }
+
+    pub(super) fn publish_trust(&mut self) {
+        let is_trusted = self.applier.is_trusted() && !matches!(self.busy, Some((_, "restore" | "install")));
+        self.publisher.iter_mut().for_each(|it| it.set_trusted(is_trusted));
     }
 
     fn find_call(&mut self, streams: &[Stream]) -> Option<Call> {
@@ -163,9 +176,13 @@ impl Executor {
         if let Some(origin) = self.applier.origin_to_store() {
             return Some(Call::SetOrigin(origin));
         }
+        while matches!(self.own_reads.front(), Some(OwnRead::Query(_, done)) if done.is_closed()) {
+            self.own_reads.pop_front();
+            self.query_order.on_abandoned();
+        }
         let (applier, executed) = (&self.applier, self.next_turn().round);
         if !self.own_reads.is_empty() && applier.may_read(Slot::NONE) {
-            Some(Call::Own(self.own_reads.pop_front()?, Slot(self.applied)))
+            Some(Call::Own(self.query_order.take(&mut self.own_reads)?, Slot(self.applied)))
         } else if let Some(read) =
             self.reads.take_ready(|round| applier.may_read_round(round, executed), self.now)
         {
@@ -343,9 +360,16 @@ impl Executor {
         self.reads.drop_abandoned(self.now);
     }
 
-    /// Queues reads whose round is reached.
+    /// Queues reads whose round is reached. A fresh read needs no call of the machine.
     pub(super) fn read_own(&mut self, reads: impl Iterator<Item = OwnRead>) {
-        self.own_reads.extend(reads);
+        for read in reads {
+            match read {
+                OwnRead::Fresh(done) => {
+                    _ = done.send(self.publisher.as_ref().map(Publisher::era).ok_or(NodeError::Stopped));
+                }
+                read => self.own_reads.push_back(read),
+            }
+        }
     }
 
     /// Takes back those that have not begun.

@@ -1,10 +1,16 @@
 //! How a node and the simulation drive a [`Layer`] without waiting for its machine. No release promises any of it.
 
+use std::sync::Arc;
+
 use leasehold_engine::clock::Clock;
-use leasehold_engine::internal::{answer_diverted, set_gate, take_diverted, wake_at};
+use leasehold_engine::host::Done;
+use leasehold_engine::internal::{
+    Era, Freshness, Publisher, answer_diverted, set_gate, take_diverted, wake_at,
+};
 use leasehold_engine::server::{Server, Stopped};
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::storage::Storage;
+use leasehold_engine::wire::GROUP;
 use leasehold_transport::Network;
 
 use super::background::Spawn;
@@ -40,4 +46,19 @@ pub fn lend<M: StateMachine>(layer: &mut Layer<M>) -> Option<Loan<M>> {
 /// Takes it back, after it has run.
 pub fn take_back<M: StateMachine>(layer: &mut Layer<M>, loan: Loan<M>) {
     layer.take_back(loan);
+}
+
+/// Has an executor publish its eras there. It opens no read window, since no one lease covers the merged order.
+pub fn share_freshness(layer: &mut Layer<impl StateMachine>, freshness: Arc<Freshness>) {
+    layer.set_publisher(Some(Publisher::new(freshness, GROUP)));
+}
+
+/// Ends the last era, for a server that takes no more steps.
+pub fn end_freshness(layer: &mut Layer<impl StateMachine>) {
+    layer.set_publisher(None);
+}
+
+/// Answers once the executor's machine has every update that was acknowledged before.
+pub fn await_fresh(layer: &mut Layer<impl StateMachine>, done: Done<Era>) {
+    layer.await_fresh(done);
 }

@@ -3,9 +3,9 @@
 use std::sync::{Arc, Mutex};
 
 use leasehold_engine::clock::millis;
-use leasehold_engine::host::{Applied, Done};
+use leasehold_engine::host::{Applied, Done, NodeError};
 use leasehold_engine::internal::{
-    Asker, HUNG_AFTER, LACKS_STATE, Taken, Work, check_applier, dispute_alarm, start_applier,
+    Asker, Era, HUNG_AFTER, LACKS_STATE, Publisher, Taken, Work, check_applier, dispute_alarm, start_applier,
 };
 use leasehold_engine::payload::Payload;
 use leasehold_engine::server::{SnapshotPolicy, Stopped};
@@ -124,6 +124,19 @@ impl<M: StateMachine> Layer<M> {
         self.local.freeze(done);
     }
 
+    pub(super) fn await_fresh(&mut self, done: Done<Era>) {
+        match lock(&self.shared).executor {
+            Some(_) => self.local.await_fresh(done),
+            None => _ = done.send(Err(NodeError::Removed)),
+        }
+    }
+
+    pub(super) fn set_publisher(&mut self, publisher: Option<Publisher>) {
+        if let Some(executor) = &mut lock(&self.shared).executor {
+            executor.publisher = publisher;
+        }
+    }
+
     /// None if the server only orders.
     pub fn execution(&self) -> Option<Execution> {
         let Shared { streams, executor, .. } = &*lock(&self.shared);
@@ -215,6 +228,7 @@ impl<M: StateMachine> Layer<M> {
         if let Err((halt, _)) = compared {
             executor.applier.on_halt(halt);
         }
+        executor.publish_trust();
         server.store_trust(executor.applier.trust())?;
         compared.map_err(|(_, diverged)| diverged)?;
         check_applier(&executor.applier)?;

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 
 use leasehold_engine::clock::millis;
 use leasehold_engine::host::{Applied, Done, NodeError};
-use leasehold_engine::internal::{Failure, Taken};
+use leasehold_engine::internal::{Era, Failure, Taken};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::wire::GROUP;
 use spec::{LocalTime, ServerId, Slot, Span};
@@ -58,6 +58,7 @@ pub(super) struct Local {
     batch: Option<Batch>,
     reads: Queue<Result<Vec<u8>, NodeError>>,
     backups: Queue<Result<Taken, NodeError>>,
+    fresh: Queue<Result<Era, NodeError>>,
     /// The reads that had arrived when the first group was last asked for its turns, and its answer.
     begun_reads: VecDeque<BegunRead>,
     asking: Request,
@@ -78,6 +79,7 @@ impl Local {
             batch: None,
             reads: Queue::new(waiting_max),
             backups: Queue::new(waiting_max),
+            fresh: Queue::new(waiting_max),
             begun_reads: VecDeque::new(),
             asking: Request::Idle,
             round: 0,
@@ -94,6 +96,10 @@ impl Local {
 
     pub(super) fn freeze(&mut self, done: Done<Taken>) {
         self.backups.push(Payload::default(), done, Err(NodeError::Busy));
+    }
+
+    pub(super) fn await_fresh(&mut self, done: Done<Era>) {
+        self.fresh.push(Payload::default(), done, Err(NodeError::Busy));
     }
 
     /// When a relayed question is next due.
@@ -187,9 +193,11 @@ impl Local {
         let queries =
             std::iter::from_fn(|| self.reads.pop()).map(|(query, done)| OwnRead::Query(query, done));
         let backups = std::iter::from_fn(|| self.backups.pop()).map(|(_, done)| OwnRead::Backup(done));
+        let fresh = std::iter::from_fn(|| self.fresh.pop()).map(|(_, done)| OwnRead::Fresh(done));
         let nonces = (now.0.unsigned_abs()..).map(|count| count << u8::BITS | u64::from(self.me.0));
         let begin = |(read, nonce)| BegunRead { read, nonce, relay: Relay::default() };
-        self.begun_reads.extend(withdrawn.into_iter().chain(queries).chain(backups).zip(nonces).map(begin));
+        self.begun_reads
+            .extend(withdrawn.into_iter().chain(queries).chain(backups).chain(fresh).zip(nonces).map(begin));
         if !self.begun_reads.is_empty() {
             self.asking = Request::ask(server, GROUP, &Question::Turns);
         }
@@ -215,8 +223,8 @@ impl Local {
             self.begun_reads.get_mut(index).filter(|_| index < RELAYED_MAX)
         {
             let ended = match read {
-                OwnRead::Backup(_) if self.is_member => Some(Err(NodeError::Busy)),
-                OwnRead::Backup(_) => Some(Err(NodeError::Removed)),
+                OwnRead::Backup(_) | OwnRead::Fresh(_) if self.is_member => Some(Err(NodeError::Busy)),
+                OwnRead::Backup(_) | OwnRead::Fresh(_) => Some(Err(NodeError::Removed)),
                 OwnRead::Query(query, _) => {
                     let question =
                         Question::ReadOnce { round: self.round, query: query.clone(), nonce: *nonce };
@@ -241,6 +249,7 @@ fn end(read: OwnRead, ended: Result<Vec<u8>, NodeError>) {
     match read {
         OwnRead::Query(_, done) => drop(done.send(ended)),
         OwnRead::Backup(done) => drop(done.send(ended.map(|_| None))),
+        OwnRead::Fresh(done) => _ = done.send(ended.and(Err(NodeError::Busy))),
     }
 }
 

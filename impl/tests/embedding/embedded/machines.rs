@@ -1,6 +1,7 @@
 //! Real nodes whose machines hang, panic, call their own node, give long answers, are upgraded, or have their own disk.
 
 mod disputes;
+mod reads;
 mod trust;
 
 use std::collections::BTreeMap;
@@ -26,6 +27,8 @@ struct Knobs {
     is_hanging: AtomicBool,
     calls: Mutex<BTreeMap<&'static str, u64>>,
     version: AtomicU32,
+    /// The count, for fresh reads.
+    shared: AtomicU64,
     /// Added to the count by the next update.
     error: AtomicU64,
     disk: Mutex<Option<State>>,
@@ -68,6 +71,7 @@ struct Counter(State, Arc<Knobs>);
 impl Counter {
     fn set(&mut self, state: State) {
         self.0 = state;
+        self.1.shared.store(state[1], SeqCst);
         self.1.disk.lock().unwrap().iter_mut().for_each(|disk| *disk = state);
     }
 

@@ -6,6 +6,7 @@ use spec::internal::checkpoint::begin_recovery;
 use spec::{Config, Effects, Input, LocalTime, Membership, Record, ServerSet, Slot, View};
 
 use super::group::Group;
+use crate::freshness::Publisher;
 use crate::handlers::{self, Call};
 use crate::host::Host;
 use crate::host::barriers::Purpose;
@@ -120,9 +121,16 @@ impl<S: StateMachine> GroupStart<'_, S> {
                  has, it waits for ever: restore a backup, or run `leasehold refound`"
             ));
         }
-        let addresses = io.endpoint.addresses().clone();
-        let host =
-            Host::new(id, addresses, (machine, applier), (proposals, local_reads, follower_reads), incoming);
+        let (addresses, publisher) =
+            (io.endpoint.addresses().clone(), Publisher::new(io.freshness.clone(), id));
+        let host = Host::new(
+            id,
+            addresses,
+            (machine, applier, publisher),
+            (proposals, local_reads, follower_reads),
+            incoming,
+            now,
+        );
         let mut group = Group::new(id, replica, host, progress_of_snapshots, now);
         group.began_new = is_new.then_some(made_by);
         if group.snapshots.is_unwritten()

@@ -41,6 +41,8 @@ struct Peer {
     progress: LiteMap<u16, (Slot, LocalTime)>,
     /// Whether an alarm has said that it is of another cluster.
     is_foreign: bool,
+    /// The generation that has sent a report on the logs, as releases do from 0.1.6 on.
+    reporter: Option<Generation>,
 }
 
 /// Whether the settings of a peer's current generation match this server's.
@@ -226,7 +228,9 @@ impl Peers {
         report: LogReport,
         endpoint: &mut Endpoint<impl Network>,
     ) -> Option<String> {
-        let fence = &mut self.peers.get_mut(usize::from(from.0))?.fence;
+        let generation = self.generation_of(from);
+        let Peer { fence, reporter, .. } = self.peers.get_mut(usize::from(from.0))?;
+        *reporter = generation;
         let is_fenced = fence.on_report(report);
         match fence.on_expected(report.expected, self.own.log()) {
             Expectation::Met => {}
@@ -234,6 +238,12 @@ impl Peers {
             Expectation::Lacks(common) => self.own.on_lack(from, report.expected.record, common),
         }
         is_fenced.then(|| rollback_alarm(from))
+    }
+
+    /// Whether a peer's release knows the [index query](crate::host::index_query).
+    pub(crate) fn takes_index_queries(&self, peer: ServerId) -> bool {
+        let reporter = self.peers.get(usize::from(peer.0)).and_then(|it| it.reporter);
+        reporter.is_some() && reporter == self.generation_of(peer)
     }
 
     /// Handles a peer's notice that this server is fenced off.
