@@ -2,7 +2,7 @@
 # The random tests from more seeds than `cargo test` takes. What fails names its seed.
 #
 #   ci/cluster/random.sh walks        guided searches of the model (WALKS=500 from SEED=1), of which those with broken rules must fail
-#   ci/cluster/random.sh seeds TEST   whole clusters under faults (SEEDS=1000 from SEED=0): random, wide, operations, merged, machines, runs, settings, stability or scripted
+#   ci/cluster/random.sh seeds TEST   whole clusters under faults (SEEDS=1000 from SEED=0): random, wide, operations, merged, machines, fresh_reads, runs, settings, stability or scripted
 #   ci/cluster/random.sh kit          correct state machines pass the test kit (KIT_SEEDS=200), and so does the manual's
 #   ci/cluster/random.sh found        whole clusters whose servers have one thing wrong, which so many seeds must find
 source "$(dirname "$0")/../env.sh"
@@ -33,7 +33,7 @@ walks() {
 seeds() {
     local shard=${SHARD:-0/1} all=${SEEDS:-1000}
     local first=$((all * ${shard%/*} / ${shard#*/})) end=$((all * (${shard%/*} + 1) / ${shard#*/}))
-    [[ -f impl/tests/sim/${1:-}.rs ]] || fail "name the test: random, wide, operations, merged, machines, runs, settings, stability or scripted"
+    [[ -f impl/tests/sim/${1:-}.rs ]] || fail "name the test: random, wide, operations, merged, machines, fresh_reads, runs, settings, stability or scripted"
     SEED=$((${SEED:-0} + first)) SEEDS=$((end - first)) cargo test -p leasehold --release --locked --test all -- "sim::$1::"
 }
 

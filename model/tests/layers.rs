@@ -125,8 +125,18 @@ fn the_types_and_rules_of_spec_import_no_handler() {
 
 #[test]
 fn the_simulator_stands_on_its_hardware_and_the_kit_on_top() {
-    let layers =
-        ["fault", "findings", "plan", "hardware", "checks", "world", "workloads", "operations", "simulation"];
+    let layers = [
+        "fault",
+        "findings",
+        "plan",
+        "circumstances",
+        "hardware",
+        "checks",
+        "world",
+        "workloads",
+        "operations",
+        "simulation",
+    ];
     let layer = |module: &Module| {
         let found = layers.iter().position(|layer| *layer == module[1]);
         found.unwrap_or_else(|| panic!("sim::{} has no layer", module[1]))

@@ -59,7 +59,7 @@ fn each_command_is_killed_and_run_again_to_its_end() {
 #[needs::long]
 #[test]
 fn every_message_is_true_and_every_reader_right_whichever_command_is_interrupted() {
-    let reports = seeds::run(seeds::chosen(5), |seed| Scenario::of_seed(seed).run());
+    let reports = seeds::run(seeds::chosen(5), |seed| Scenario::of_seed(seed).with_upkeep().run());
     let (runs, mut sum) = (reports.len(), Report::default());
     reports.iter().for_each(|report| sum.add(report));
     let Report { findings, counts, .. } = sum;

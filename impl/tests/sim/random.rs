@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use leasehold::sim::{Findings, Plan, Simulation};
 use leasehold_engine::clock::millis;
+use leasehold_testkit::internal::Circumstances;
 use leasehold_testkit::internal::workloads::ledger::{self, Ledger};
 use leasehold_testkit::internal::workloads::store;
+use leasehold_testkit::internal::world::Faults;
 
 use super::seeds;
 
@@ -77,6 +79,15 @@ fn whatever_faults_strike_nothing_acknowledged_is_lost_and_everything_is_answere
 #[test]
 fn so_it_is_if_any_server_answers_reads() {
     run_all(2, |seed| Plan { spares: 0, follower_reads_percent: 50, ..Plan::of_seed(seed) });
+}
+
+#[needs::long]
+#[test]
+fn so_it_is_with_any_quorums_and_lease_and_with_faults_in_the_first_second() {
+    seeds::run(seeds::chosen(6), |seed| {
+        let plan = Plan { faults_for: millis(8_000), ..Plan::of_seed(seed) };
+        ledger::world(&plan, Faults::default()).under_circumstances(Circumstances::draw(&plan)).run()
+    });
 }
 
 #[needs::long]

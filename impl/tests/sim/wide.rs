@@ -8,6 +8,7 @@ use leasehold_engine::clock::millis;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
 use leasehold_engine::status::Status;
+use leasehold_node::config::NodeConfig;
 use leasehold_node::node::GROUP;
 use leasehold_testkit::internal::hardware::routers::{Route, Routers, one_of};
 use leasehold_testkit::internal::workloads::ledger::{self, Ledger};
@@ -180,6 +181,48 @@ fn faults_on_long_distance_links_do_no_more_harm() {
 #[test]
 fn long_values_and_transfers_waste_little_and_cause_no_election() {
     seeds::run(seeds::chosen(6), transfer);
+}
+
+/// One follower after the other is cut off under load, each while the one before may still be catching up. The leader always has a
+/// connected majority, so it must keep its view and its lease.
+fn outages_in_turn(seed: u64) -> Result<(), String> {
+    let mut rng = Rng::seeded(seed.rotate_left(20));
+    let snapshot_slots = one_of(&mut rng, &[200, 100_000]);
+    let plan = Plan { seed, clients: 4, keys: false, snapshot_slots, ..calm(0).plan };
+    let value_bytes = one_of(&mut rng, &[100, 8_000, 60_000]);
+    let window_bytes = one_of(&mut rng, &[1, 4 * value_bytes, 1 << 20]);
+    let subject =
+        Rc::new(Subject { updates: Some(Box::new(|_| Vec::new())), ..Subject::new(|| Ledger::new(false)) });
+    let world = &mut widened(plan, |plan| calmed(Traffic::world(plan, Faults::default(), &subject, None)));
+    let mut settings = NodeConfig::new(0, "simulated".into(), world.addresses.clone());
+    (settings.lease_ms, settings.window_bytes) = (world.plan.lease_ms, window_bytes);
+    world.settings = Some(settings);
+    world.heal();
+    run_until(world, true, "a leader", |it| it.holder().is_some() && it.findings.acknowledged > 3)?;
+    // Writes may wait for a catch-up.
+    world.silence.allow(millis(200_000));
+    world.workload.set_pace(Pace::Steady(value_bytes, millis(20)), world.now);
+    let leader = world.holder().unwrap();
+    let view = status(world, leader).view;
+    for turn in 0..4 {
+        world.spoil_links((leader + 1 + turn % 2) % 3, None, None);
+        let ends = world.now + rng.up_to(millis(20_000)).0;
+        run_until(world, true, "the outage's end", |it| it.now > ends)?;
+        world.heal();
+        // By then the leader and the follower have noticed that they hear each other.
+        let next = world.now + millis(1_000 + i64::from(world.plan.lease_ms)).0;
+        run_until(world, true, "the next outage", |it| it.now > next)?;
+        if status(world, leader).view != view {
+            return Err(world.report(&format!("the leader has left view {view} beside a connected majority")));
+        }
+    }
+    Ok(())
+}
+
+#[needs::long]
+#[test]
+fn outages_of_one_follower_after_the_other_cause_no_election() {
+    seeds::run(seeds::chosen(4), outages_in_turn);
 }
 
 /// Whether updates are answered before a lagging follower has caught up, although the disk of another server hangs.

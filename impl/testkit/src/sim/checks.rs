@@ -1,5 +1,6 @@
 //! What judges a run. A check only looks, and tells the [judge](judge) what is wrong.
 
+pub mod fresh_reads;
 pub mod judge;
 pub mod leases;
 pub mod order;

@@ -10,6 +10,7 @@ pub mod machine;
 pub(crate) mod machine_thread;
 pub(crate) mod network;
 pub mod routers;
+pub(crate) mod shared_state;
 pub(crate) mod snapshot_store;
 pub mod space;
 pub mod state_cost;

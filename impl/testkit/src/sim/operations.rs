@@ -20,11 +20,13 @@
 use leasehold_engine::clock::millis;
 use leasehold_engine::rng::Rng;
 
+use super::circumstances::Circumstances;
 use super::fault::Fault;
 use super::findings::Findings;
+use super::plan::one_of;
 use super::plan::{Plan, STRIKES, with_bad_clocks};
 pub use super::workloads::store::activity::{Activity, Count, Counts};
-use super::workloads::store::{self, Data, one_of};
+use super::workloads::store::{self, Data};
 
 /// The parameters of a run.
 #[derive(Clone, Debug)]
@@ -38,6 +40,10 @@ pub struct Scenario {
     pub keys: u8,
     /// Whether some values are so large that lists, exports and moves take several pages.
     pub has_large_values: bool,
+    circumstances: Circumstances,
+    /// See the fields of [`Data`].
+    learners: usize,
+    new_disks_percent: u64,
 }
 
 /// What happened in a run.
@@ -81,7 +87,21 @@ impl Scenario {
             ..usual
         };
         let keys = if has_large_values { 12 } else { one_of(rng, &[2, 6, 20]) };
-        Self { plan, groups: one_of(rng, &[1, 1, 2, 2, 3]), keys, has_large_values }
+        let (groups, circumstances) = (one_of(rng, &[1, 1, 2, 2, 3]), Circumstances::default());
+        Self { plan, groups, keys, has_large_values, circumstances, learners: 0, new_disks_percent: 0 }
+    }
+
+    /// Adds what operators meet, as the seed gives it: faults during the cluster's first second, any accepted quorums and lease,
+    /// servers that only learn the first group, and disks that are replaced before commands.
+    #[must_use]
+    pub fn with_upkeep(mut self) -> Self {
+        let rng = &mut Rng::seeded(self.plan.seed.rotate_left(12) ^ 0x0B5);
+        (self.learners, self.new_disks_percent) = (one_of(rng, &[0, 1, 2, 2]), one_of(rng, &[0, 20, 50, 50]));
+        // A disk is only replaced while all servers are whole, which they rarely are amid other faults.
+        if self.new_disks_percent > 0 && rng.percent(50) {
+            self.plan.fault_every = self.plan.faults_for;
+        }
+        Self { circumstances: Circumstances::draw(&self.plan), ..self }
     }
 
     /// Runs the simulation.
@@ -89,8 +109,9 @@ impl Scenario {
     /// # Errors
     /// Says what went wrong, and when, with the operator's commands so far.
     pub fn run(&self) -> Result<Report, String> {
-        let data = Data::new(self.groups, self.keys, self.has_large_values);
-        let mut world = store::world(&self.plan, data);
+        let mut data = Data::new(self.groups, self.keys, self.has_large_values);
+        (data.learners, data.new_disks_percent) = (self.learners, self.new_disks_percent);
+        let mut world = store::world(&self.plan, data).under_circumstances(self.circumstances);
         let findings = world.run()?;
         Ok(Report { findings, counts: world.workload_as::<store::Cluster>().counts() })
     }

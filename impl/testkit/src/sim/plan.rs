@@ -8,6 +8,11 @@ use spec::Span;
 
 use super::fault::Fault;
 
+/// One of some choices, of which there must be any.
+pub(crate) fn one_of<T: Clone>(rng: &mut Rng, choices: &[T]) -> T {
+    choices[usize::try_from(rng.below(choices.len() as u64)).unwrap_or(0)].clone()
+}
+
 /// The default set of periodically injected faults.
 pub(crate) const STRIKES: [Fault; 18] = [
     Fault::PowerFailure,

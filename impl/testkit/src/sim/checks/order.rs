@@ -10,6 +10,7 @@ use spec::Slot;
 
 use super::judge::Judge;
 use super::symptom::{Output, Symptom, quoted};
+use crate::sim::hardware::shared_state::SharedState;
 
 /// The longest update, query, result or answer. It leaves room in a message for all headers.
 pub(crate) const BYTES_MAX: usize = 1_000_000;
@@ -50,6 +51,8 @@ pub(crate) struct History {
     snapshots: BTreeMap<usize, Outputs>,
     /// The version that each server runs.
     versions: BTreeMap<usize, u32>,
+    /// The present state of each server's machine.
+    pub(crate) states: BTreeMap<usize, SharedState>,
     asked: BTreeMap<usize, BTreeSet<Rc<[u8]>>>,
     /// What machines answered to each query, and at which position.
     answers: BTreeMap<Id, Vec<(usize, Vec<u8>)>>,

@@ -66,15 +66,20 @@ impl Silence {
             since: 0,
             allowed: Span::ZERO,
         };
-        silence.set_voters(voters);
+        silence.set_voters(voters, voters.len() / 2 + 1);
         silence
     }
 
-    fn set_voters(&mut self, voters: &[usize]) {
+    /// Lets a majority of the founders be so many: the larger of their two quorums.
+    pub(crate) fn need(&mut self, founders: u8, quorum: u8) {
+        self.set_voters(&(0..founders.into()).collect::<Vec<_>>(), quorum.into());
+    }
+
+    fn set_voters(&mut self, voters: &[usize], quorum: usize) {
         let chosen = |set: u32| (0..).zip(voters).filter(move |(place, _)| set >> place & 1 == 1);
         let sets =
             (0..1_u32 << voters.len()).map(|set| chosen(set).map(|(_, &voter)| voter).collect::<Vec<_>>());
-        let majorities = sets.filter(|set| set.len() == voters.len() / 2 + 1);
+        let majorities = sets.filter(|set| set.len() == quorum);
         self.majorities = majorities.map(|set| (set, None)).collect();
     }
 
@@ -88,11 +93,11 @@ impl Silence {
     }
 
     /// Takes the voters of an epoch, if it is a new one.
-    pub(crate) fn enter(&mut self, epoch: u64, voters: &[usize]) {
+    pub(crate) fn enter(&mut self, epoch: u64, voters: &[usize], quorum: u8) {
         if epoch > self.epoch {
             self.epoch = epoch;
             self.former = self.majorities.drain(..).map(|(set, _)| set).collect();
-            self.set_voters(voters);
+            self.set_voters(voters, quorum.into());
         }
     }
 

@@ -10,6 +10,7 @@ use spec::shard::{DIRECTORY, GroupId, Partition};
 use spec::{Epoch, Membership, ServerId, ServerSet, Slot};
 
 use super::reference::Mover;
+use crate::sim::circumstances::survives_lost_disk;
 use crate::sim::hardware::machine::{Machine, SimServer, there};
 
 /// With fewer voters, a lost disk may have held the only copy of some data.
@@ -123,7 +124,9 @@ impl Topology {
                 machine.process.as_ref().filter(|it| it.has_state()).and_then(|it| it.replica(group));
             let is_current =
                 replica.is_some_and(|it| it.epoch().name == epoch && it.history().committed() > epoch);
-            is_current && machine.hardware.borrow().is_whole_in(group)
+            is_current
+                && replica.is_some_and(|it| survives_lost_disk(&it.epoch().membership))
+                && machine.hardware.borrow().is_whole_in(group)
         };
         self.groups.iter().all(|(&group, (epoch, membership))| {
             membership.voters.len() >= VOTERS_MIN

@@ -14,6 +14,7 @@ use spec::internal::lineage;
 use spec::{Durable, Incarnation, LocalTime, Record, Slot, Snapshot, Span};
 
 use super::links::Start;
+use super::shared_state::SharedMemory;
 use super::snapshot_store::{Files, SnapshotStore};
 use super::space::{self, DiskSpace};
 use super::state_cost::StateCost;
@@ -38,6 +39,9 @@ pub(super) const STALL_MAX: Span = millis(4_000);
 /// Maximum time for which a process is descheduled in the middle of its work.
 const PAUSE_MAX: Span = millis(1_500);
 
+/// How often a server that is preempted at all is so after an effect, and for how long at most.
+const PREEMPTED_PERCENT: u64 = 4;
+const PREEMPTED_MAX: Span = millis(40);
 /// How long a full card rejects sends, at most.
 const CLOGGED_MAX: Span = millis(300);
 
@@ -81,6 +85,9 @@ pub struct Hardware {
     pub position: u64,
     pub snapshots: SnapshotStore,
     pub cost: StateCost,
+    pub(crate) shared: SharedMemory,
+    /// Whether its server is often descheduled just after an effect, for long enough that its peers act on that.
+    pub is_preempted: bool,
     pub arrived: VecDeque<(SocketAddr, Vec<u8>, Option<Start>)>,
     /// Who sent the servers' datagrams that were received in this step.
     pub(crate) received: Vec<Start>,
@@ -148,6 +155,8 @@ impl Hardware {
             position: 0,
             snapshots: SnapshotStore::default(),
             cost: StateCost::of_bytes(STATE_BYTES),
+            shared: SharedMemory::default(),
+            is_preempted: false,
             arrived: VecDeque::new(),
             sent: Vec::new(),
             troubled: true,
@@ -170,7 +179,10 @@ impl Hardware {
     }
 
     pub(crate) fn local_time(&self) -> LocalTime {
-        let world = self.world + self.ahead.0;
+        self.local_time_at(self.world + self.ahead.0)
+    }
+
+    pub(crate) fn local_time_at(&self, world: i64) -> LocalTime {
         let since = scaled(world - self.clock_since, MILLION + self.clock_ppm, MILLION);
         LocalTime(self.clock_showed + since)
     }
@@ -461,6 +473,14 @@ impl Hardware {
         refuses
     }
 
+    /// Notes what other threads see from now on, and perhaps lets only those run for a while.
+    pub(crate) fn after_effect(&mut self) {
+        self.shared.note(self.world + self.ahead.0);
+        if self.is_preempted && self.troubled && self.rng.percent(PREEMPTED_PERCENT) {
+            self.ahead.0 += self.rng.up_to(PREEMPTED_MAX).0;
+        }
+    }
+
     /// Counts one operation towards a power failure. Returns false if the power is off.
     pub(super) fn spend_power(&mut self) -> bool {
         match &mut self.power_for {
@@ -472,6 +492,7 @@ impl Hardware {
             Some(left) => *left -= 1,
             None => {}
         }
+        self.shared.note(self.world + self.ahead.0);
         if self.suffers(Fault::Pause) && self.rng.below(self.rates.pause_once_in) == 0 {
             self.faults.count(Fault::Pause);
             self.ahead = Span(self.ahead.0 + self.rng.up_to(PAUSE_MAX).0);

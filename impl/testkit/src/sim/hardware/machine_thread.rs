@@ -1,5 +1,6 @@
 //! The thread of a node that calls the state machines. While simulated time passes in them, the server's steps go on.
 
+use std::cell::RefCell;
 use std::ops::Range;
 
 use leasehold_engine::clock::millis;
@@ -9,9 +10,10 @@ use leasehold_engine::state_machine::StateMachine;
 use spec::Span;
 
 use super::clock::SimClock;
+use super::computer::Hardware;
 use super::disk::SimDisk;
 use super::network::SimNetwork;
-use super::state_cost::StateCost;
+use super::shared_state::SharedState;
 
 /// As in a node.
 const SLICE: Span = millis(10);
@@ -37,10 +39,15 @@ impl MachineThread {
     pub(crate) fn step(
         &mut self,
         server: &mut Server<SimClock, SimDisk, SimNetwork, Boxed>,
-        cost: &StateCost,
+        hardware: &RefCell<Hardware>,
+        state: impl Fn() -> Option<SharedState>,
         now: i64,
     ) -> Result<(), Stopped> {
+        let cost = &hardware.borrow().cost.clone();
+        // To other threads, the calls of a loan take effect when it ends.
+        let show = || hardware.borrow_mut().shared.state = state();
         if let Some((loan, _)) = self.0.take_if(|(_, time)| time.end <= now) {
+            show();
             internal::take_back(server, loan)?;
             internal::end_step(server)?;
         }
@@ -50,8 +57,18 @@ impl MachineThread {
             && let Some(mut loan) = internal::lend(server)
         {
             match cost.in_background(|| loan.run(&|| cost.unpaid() >= SLICE)) {
-                ((), Span::ZERO) => internal::take_back(server, loan)?,
-                ((), took) => self.0 = Some((loan, now..now + took.0)),
+                ((), Span::ZERO) => {
+                    show();
+                    internal::take_back(server, loan)?;
+                }
+                ((), took) => {
+                    let mut hardware = hardware.borrow_mut();
+                    if let Some((shown, coming)) = hardware.shared.state.as_mut().zip(state()) {
+                        shown.is_torn = coming.restores > shown.restores;
+                    }
+                    hardware.after_effect();
+                    self.0 = Some((loan, now..now + took.0));
+                }
             }
         }
         internal::end_step(server)

@@ -45,6 +45,7 @@ impl Network for SimNetwork {
                 return false;
             }
             hardware.sent.push((at, to, datagram.to_vec()));
+            hardware.after_effect();
         }
         true
     }

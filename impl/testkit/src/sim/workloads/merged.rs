@@ -32,6 +32,7 @@ use crate::sim::hardware::links::Flight;
 use crate::sim::hardware::machine::{self, Machine, SimServer};
 use crate::sim::hardware::state_cost::StateCost;
 use crate::sim::plan::Plan;
+use crate::sim::world::workload::SharedCopies;
 use crate::sim::world::workload::{Layout, Pace, Scene, Workload};
 use crate::sim::world::{Faults, World};
 use client::Client;
@@ -167,6 +168,14 @@ impl Workload for Merged {
             Process::new(layer, cost.clone())
         });
         Box::new(process.layer.machine(group))
+    }
+
+    fn shared_copies(&self) -> Option<&dyn SharedCopies> {
+        Some(&self.application.traffic)
+    }
+
+    fn layer(&mut self, server: usize) -> Option<&mut Layer<Box<dyn StateMachine>>> {
+        self.processes[server].as_mut().map(|it| &mut it.layer)
     }
 
     fn set_time(&mut self, now: i64) {

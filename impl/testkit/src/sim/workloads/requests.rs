@@ -15,6 +15,7 @@ use crate::sim::hardware::links::Flight;
 use crate::sim::hardware::machine::{self, Machine, SimServer};
 use crate::sim::hardware::state_cost::StateCost;
 use crate::sim::plan::Plan;
+use crate::sim::world::workload::SharedCopies;
 use crate::sim::world::workload::{Layout, Pace, Scene, Wiring, Workload};
 use application::Application;
 use client::Client;
@@ -67,6 +68,10 @@ impl<A: Application> Workload for Requests<A> {
 
     fn after_step(&mut self, server: usize, findings: &mut Findings) {
         self.programs[server].take_answers(&mut self.application, findings);
+    }
+
+    fn shared_copies(&self) -> Option<&dyn SharedCopies> {
+        self.application.shared_copies()
     }
 
     fn on_down(&mut self, server: usize) {

@@ -18,8 +18,6 @@ mod salvage;
 pub mod scripted;
 mod writers;
 
-use leasehold_engine::rng::Rng;
-
 use crate::sim::plan::Plan;
 use crate::sim::world::{Faults, World};
 
@@ -30,9 +28,4 @@ pub fn world(plan: &Plan, data: Data) -> World {
     World::new(plan.clone(), Cluster::layout(plan, &data), Faults::default(), |wiring| {
         Cluster::new(wiring, data)
     })
-}
-
-/// One of some choices, of which there must be any.
-pub(crate) fn one_of<T: Clone>(rng: &mut Rng, choices: &[T]) -> T {
-    choices[usize::try_from(rng.below(choices.len() as u64)).unwrap_or(0)].clone()
 }

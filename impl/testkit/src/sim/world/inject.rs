@@ -10,6 +10,7 @@ use super::events::Event;
 use super::workload::Pace;
 use super::{DOWN_MAX, Strike, World};
 use crate::sim::checks::probe::Probe;
+use crate::sim::circumstances::{EARLY_FAULT_EVERY, FIRST_SECOND};
 use crate::sim::fault::Fault;
 use crate::sim::hardware::machine::Order;
 
@@ -73,7 +74,9 @@ impl World {
         if self.now < self.next_fault || self.plan.strikes.is_empty() {
             return None;
         }
-        self.next_fault = self.now + self.rng.up_to(self.plan.fault_every.times(2)).0;
+        let is_early = self.circumstances.has_early_faults && self.now < FIRST_SECOND.0;
+        let every = if is_early { EARLY_FAULT_EVERY } else { self.plan.fault_every };
+        self.next_fault = self.now + self.rng.up_to(every.times(2)).0;
         let server = if self.layout.is_operated {
             let there: Vec<_> = self.there().collect();
             there[self.any(there.len())]

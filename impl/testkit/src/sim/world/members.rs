@@ -52,6 +52,7 @@ impl World {
                 self.go_down(index, Span::ZERO);
             }
             Chore::Restart(_) => {}
+            Chore::ReplaceDisk(index) => self.wipe(index),
             Chore::Destroy(index) => {
                 self.switch_off(index);
                 let mut hardware = self.servers[index].hardware.borrow_mut();
@@ -69,7 +70,7 @@ impl World {
     }
 
     /// The most up-to-date replica that is running.
-    fn latest(&self) -> Option<&Replica> {
+    pub(super) fn latest(&self) -> Option<&Replica> {
         let replicas = self.servers.iter().filter_map(|server| server.process.as_ref()?.replica(GROUP));
         replicas.max_by_key(|replica| (replica.epoch().name, replica.history().committed()))
     }

@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 
 use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_node::merged::Layer;
 use leasehold_transport::Credentials;
 use spec::Span;
 
@@ -16,11 +17,27 @@ use crate::sim::findings::Findings;
 use crate::sim::hardware::keys::Keys;
 use crate::sim::hardware::links::Flight;
 use crate::sim::hardware::machine::{Machine, SimServer};
+use crate::sim::hardware::shared_state::SharedState;
 use crate::sim::hardware::state_cost::StateCost;
 use crate::sim::plan::Plan;
 
 /// The id of every simulated cluster.
 pub const CLUSTER: u64 = 7;
+
+/// The copies of a state machine whose state the programs read themselves.
+pub trait SharedCopies {
+    /// The state of a server's copy, once that has one.
+    fn state(&self, server: usize) -> Option<SharedState>;
+
+    /// The latest update that any caller has been told of.
+    fn told(&self) -> usize;
+
+    /// Later operations must see this update, as some reader has.
+    fn note_seen(&self, update: usize);
+
+    /// Whether a server has been told that its copy's state is wrong.
+    fn is_known_wrong(&self, server: usize) -> bool;
+}
 
 /// What the world must know before a workload exists.
 #[derive(Clone, Copy, Debug)]
@@ -72,6 +89,8 @@ pub enum Chore {
     Start(usize),
     /// Restarts it, with the file that lists the spares.
     Restart(usize),
+    /// Gives it an empty disk, and lets it recover.
+    ReplaceDisk(usize),
     /// Switches it off for good, and destroys its disk.
     Destroy(usize),
 }
@@ -110,6 +129,16 @@ pub trait Workload: Any {
 
     /// When that program next needs a step, if the server has no other reason for one.
     fn wakes(&self, _server: usize) -> Option<i64> {
+        None
+    }
+
+    /// Whose machines the programs read themselves; none if they do not.
+    fn shared_copies(&self) -> Option<&dyn SharedCopies> {
+        None
+    }
+
+    /// A server's part in the merged order, if it has one.
+    fn layer(&mut self, _server: usize) -> Option<&mut Layer<Box<dyn StateMachine>>> {
         None
     }
 

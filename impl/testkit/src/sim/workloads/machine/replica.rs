@@ -81,10 +81,17 @@ impl Replica {
         let (version, applied) = (replica.version(), replica.applied().unwrap_or_default());
         replica.mistake.on_start(server, applied);
         replica.position = replica.history.borrow_mut().started(server, version, applied);
+        replica.share_state(0);
         if replica.applied().is_some() {
             replica.take_snapshot(); // Its disk must hold just the updates that it names.
         }
         replica
+    }
+
+    fn share_state(&self, restores: u64) {
+        let mut history = self.history.borrow_mut();
+        let state = history.states.entry(self.server).or_default();
+        (state.updates, state.restores) = (self.position, state.restores + restores);
     }
 
     fn checked<T>(&self, outcome: Result<T, Symptom>) -> Option<T> {
@@ -123,6 +130,7 @@ impl Replica {
         }
         self.position = usize::try_from(position).map_err(|_| not_wrapped())?;
         self.history.borrow_mut().snapshot_given(self.server, self.position, snapshot);
+        self.share_state(1);
         self.write(|instance| instance.restore(snapshot));
         self.take_snapshot();
         self.read(Instance::check_invariants);
@@ -134,7 +142,7 @@ impl Replica {
         wrapped: &[u8],
         ask: impl FnOnce(&Instance, &[u8]) -> Result<Option<Vec<u8>>, Symptom>,
     ) -> Option<Vec<u8>> {
-        // The leader's own empty queries have no id.
+        // A question for a read index has no id, if a leader takes it for a query.
         let (id, query) = unwrap(wrapped).map_or((None, wrapped), |(id, query)| (Some(id), query));
         self.history.borrow_mut().asked(self.position, query);
         let answer = self.read(|instance| ask(instance, query))??;
@@ -153,6 +161,7 @@ impl StateMachine for Replica {
         let (id, update) = unwrap(wrapped).unwrap_or((Id::MAX, wrapped));
         self.history.borrow_mut().given(self.server, self.position, slot, id, update);
         self.position += 1;
+        self.share_state(0);
         let result = self.write(|instance| instance.apply(slot, update, notes)).unwrap_or_default();
         self.history.borrow_mut().returned(self.server, self.position, &result);
         self.read(Instance::check_invariants);
@@ -218,6 +227,10 @@ impl StateMachine for Replica {
 
     fn note_time(&mut self, now: LocalTime) {
         self.write(|it| it.write("note_time", |machine| machine.note_time(now)));
+    }
+
+    fn takes_note_of_time(&mut self, now: LocalTime) -> bool {
+        self.write(|it| it.write("note_time", |machine| machine.takes_note_of_time(now))).unwrap_or(true)
     }
 
     fn snapshot(&self) -> Option<Vec<u8>> {

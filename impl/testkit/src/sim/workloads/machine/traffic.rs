@@ -15,10 +15,12 @@ use super::replica::{Remains, Replica, wrap};
 use super::subject::{Instance, Subject};
 use crate::sim::checks::order::{Blame, History, Id};
 use crate::sim::hardware::machine::{Machine, there};
+use crate::sim::hardware::shared_state::SharedState;
 use crate::sim::hardware::state_cost::StateCost;
 use crate::sim::plan::Plan;
 use crate::sim::workloads::requests::Requests;
 use crate::sim::workloads::requests::application::{Answer, Application, Caller};
+use crate::sim::world::workload::SharedCopies;
 use crate::sim::world::workload::Wiring;
 use crate::sim::world::{Faults, World};
 
@@ -110,6 +112,10 @@ impl Traffic {
 impl Application for Traffic {
     type Ticket = Ticket;
 
+    fn shared_copies(&self) -> Option<&dyn SharedCopies> {
+        Some(self)
+    }
+
     fn machine(&mut self, server: usize, cost: &StateCost) -> Box<dyn StateMachine> {
         let remains = Rc::clone(self.remains.entry(server).or_default());
         let kept = remains.take().filter(|_| {
@@ -164,5 +170,24 @@ impl Application for Traffic {
         for (index, server) in there(servers) {
             self.history.borrow_mut().check_applied(index, server.applied(GROUP).unwrap_or(Slot::NONE));
         }
+    }
+}
+
+impl SharedCopies for Traffic {
+    fn state(&self, server: usize) -> Option<SharedState> {
+        self.history.borrow().states.get(&server).copied()
+    }
+
+    fn told(&self) -> usize {
+        self.history.borrow().told
+    }
+
+    fn note_seen(&self, update: usize) {
+        self.history.borrow_mut().told = update;
+    }
+
+    fn is_known_wrong(&self, server: usize) -> bool {
+        let mistake = &self.subject.mistake;
+        mistake.is_of(server) && mistake.is_known.get() && mistake.is_in_state.get()
     }
 }

@@ -6,6 +6,7 @@ use spec::Slot;
 
 use crate::sim::hardware::machine::Machine;
 use crate::sim::hardware::state_cost::StateCost;
+use crate::sim::world::workload::SharedCopies;
 
 /// Who makes a request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -49,4 +50,9 @@ pub trait Application: 'static {
 
     /// The last checks, once all servers that are not switched off have applied the same slots.
     fn finish(&mut self, servers: &[Machine]);
+
+    /// See [`SharedCopies`]; none if the programs do not read their machines themselves.
+    fn shared_copies(&self) -> Option<&dyn SharedCopies> {
+        None
+    }
 }

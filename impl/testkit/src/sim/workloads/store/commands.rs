@@ -10,8 +10,8 @@ use spec::shard::{DIRECTORY, GroupId};
 use spec::{Membership, ServerId, ServerSet};
 
 use super::activity::{Activity, Counts};
-use super::one_of;
 use crate::sim::checks::topology::{Topology, VOTERS_MIN, members};
+use crate::sim::plan::one_of;
 
 /// A larger cluster would only take longer to simulate.
 const SERVERS_MAX: u8 = 5;
@@ -162,6 +162,12 @@ fn of_groups(topology: &Topology, rng: &mut Rng) -> Option<Command> {
     let has_room = groups.len() < GROUPS_MAX;
     match rng.below(8) {
         0 => has_room.then_some(Command::AddGroup(None)),
+        // Servers are mostly added so that they can hold a group.
+        1 if !topology.first().learners.is_empty() => {
+            let Membership { voters, learners, .. } = *topology.first();
+            let others = some_of(voters, VOTERS_MIN.saturating_sub(learners.len()), rng);
+            has_room.then(|| Command::AddGroup(Some(learners.union(others))))
+        }
         1..3 => {
             has_room.then(|| Command::AddGroup(Some(some_of(members(topology.first()), VOTERS_MIN, rng))))
         }

@@ -33,13 +33,18 @@ pub struct Data {
     pub(super) accounts: Vec<Key>,
     /// The operator's first commands, in place of drawn ones. The first attempt at each kind is killed, and no other.
     pub script: Vec<Command>,
+    /// How many spares the operator first makes learners of the first group, as for servers that are to hold other groups.
+    pub(crate) learners: usize,
+    /// How often the operator replaces members' disks before a command.
+    pub(crate) new_disks_percent: u64,
 }
 
 impl Data {
     pub fn new(groups: u16, keys: u8, has_large_values: bool) -> Self {
         let key = |index: u8| format!("{}/{index}", if index.is_multiple_of(2) { "a" } else { "b" }).into();
         let keys = (0..keys.max(1)).map(key).collect();
-        Self { groups: groups.max(1), keys, has_large_values, accounts: Vec::new(), script: Vec::new() }
+        let (accounts, script, learners, new_disks_percent) = Default::default();
+        Self { groups: groups.max(1), keys, has_large_values, accounts, script, learners, new_disks_percent }
     }
 
     pub fn of_payments(groups: u16) -> Self {

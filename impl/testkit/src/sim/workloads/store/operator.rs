@@ -9,12 +9,14 @@ use leasehold_engine::members::Contacts;
 use leasehold_engine::rng::Rng;
 use leasehold_store::admin::{self, Cause, Command, Error, Options, Outcome};
 use leasehold_store::client::Client;
+use spec::shard::DIRECTORY;
 use spec::{Refusal, ServerId, Span};
 
 use super::activity::Activity;
 use super::commands::Job;
 use super::context::{Context, Stage};
 use super::process::Task;
+use crate::sim::checks::topology::members;
 use crate::sim::hardware::machine::Machine;
 use crate::sim::world::workload::Chore;
 
@@ -24,6 +26,8 @@ const PATIENCE: Duration = Duration::from_secs(4);
 const GIVES_UP_PERCENT: u64 = 15;
 /// How often a server is dead for good before it is replaced.
 const DEAD_PERCENT: u64 = 40;
+/// How many of the members get a new disk when any does.
+const OLD_DISK_PERCENT: u64 = 70;
 /// By then no request of a command that was given up is on its way any more.
 const REQUESTS_LAST: Span = millis(10_000);
 
@@ -32,6 +36,9 @@ pub(super) struct Operator {
     rng: Rng,
     /// Every server's address and keys.
     contacts: Contacts,
+    founders: usize,
+    /// The servers whose disks are to be replaced before the next command that changes anything.
+    old_disks: Vec<ServerId>,
     /// The servers that have not been started.
     spares: Vec<ServerId>,
     /// Without any, the first group keeps its members.
@@ -71,6 +78,8 @@ impl Operator {
             context,
             rng,
             contacts,
+            founders: founders.into(),
+            old_disks: Vec::new(),
             spares,
             current: None,
             given_up_at: None,
@@ -112,17 +121,38 @@ impl Operator {
     fn next_job(&mut self, servers: &[Machine]) -> Current {
         let (context, topology) = (&self.context, self.context.topology.borrow());
         let spares = self.had_spares.then_some(&self.spares[..]);
-        let job = match self.script.pop() {
-            Some(command) => Job::new(command, None, &topology),
-            None => Job::draw(&topology, spares, &context.counts.borrow(), &mut self.rng),
+        let adds_learner = self.contacts.len() - self.spares.len() < self.founders + context.data.learners;
+        let learner = self.spares.first().filter(|_| adds_learner);
+        let percent =
+            context.data.new_disks_percent * u64::from(!adds_learner && context.stage.get() == Stage::Faults);
+        if percent > 0 && self.old_disks.is_empty() && self.rng.percent(percent) {
+            self.old_disks =
+                members(topology.first()).iter().filter(|_| self.rng.percent(OLD_DISK_PERCENT)).collect();
+        }
+        // One disk at a time, once all servers are whole. If they do not become so, the operator leaves that disk out.
+        let replaces_disk = !self.old_disks.is_empty()
+            && (topology.may_lose_a_disk(servers) || self.rng.percent(GIVES_UP_PERCENT));
+        if replaces_disk {
+            let replace = |server: ServerId| (context.now.get(), Chore::ReplaceDisk(server.0.into()));
+            context.chores.borrow_mut().extend(self.old_disks.pop().map(replace));
+        }
+        let job = match (self.script.pop(), learner) {
+            (None, None) if !self.old_disks.is_empty() => {
+                Job::new(Command::Spread([].into()), None, &topology)
+            }
+            (Some(command), _) => Job::new(command, None, &topology),
+            (None, Some(&spare)) => Job::new(Command::AddLearner(spare), Some(DIRECTORY), &topology),
+            (None, None) => Job::draw(&topology, spares, &context.counts.borrow(), &mut self.rng),
         };
         let starting: Vec<_> = self.spares.extract_if(.., |spare| job.joining().contains(*spare)).collect();
         let start = |spare: &ServerId| (context.now.get(), Chore::Start(spare.0.into()));
         context.chores.borrow_mut().extend(starting.iter().map(start));
         let mut is_needed = false;
         if let Command::Replace { old, .. } = job.command {
-            let is_safe =
-                !starting.is_empty() && self.given_up_at.is_none() && topology.may_lose_a_disk(servers);
+            let is_safe = !starting.is_empty()
+                && !replaces_disk
+                && self.given_up_at.is_none()
+                && topology.may_lose_a_disk(servers);
             is_needed = is_safe && self.rng.percent(DEAD_PERCENT);
             if is_needed {
                 context.destroy(old, Span::ZERO);

@@ -9,8 +9,9 @@ use leasehold_store::kv::{Action, Change, Step};
 
 use super::activity::Activity;
 use super::context::{Context, Stage};
-use super::{one_of, readers, writers};
+use super::{readers, writers};
 use crate::sim::checks::reference::tag_step;
+use crate::sim::plan::one_of;
 
 const PREFIX: &[u8] = b"account";
 

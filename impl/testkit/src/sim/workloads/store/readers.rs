@@ -10,8 +10,8 @@ use leasehold_store::kv::{Action, Outcome, Question, Reply, Step};
 
 use super::activity::Activity;
 use super::context::{Context, Stage};
-use super::one_of;
 use crate::sim::checks::versions::{Key, Sees, show};
+use crate::sim::plan::one_of;
 
 /// Most readers cover all keys.
 pub(super) fn some_prefix(rng: &mut Rng) -> &'static [u8] {

@@ -14,9 +14,9 @@ use spec::shard::Move;
 
 use super::activity::Activity;
 use super::context::{Context, Stage};
-use super::one_of;
 use crate::sim::checks::reference::{Fate, tag_step};
 use crate::sim::checks::versions::show;
+use crate::sim::plan::one_of;
 
 /// Three such values fill a page.
 const LARGE_BYTES: usize = 40_000;

@@ -1,0 +1,55 @@
+//! Connects the [check of fresh reads](crate::sim::checks::fresh_reads) with servers and workloads.
+
+use std::sync::Arc;
+
+use leasehold_engine::internal;
+use leasehold_node::merged;
+use leasehold_node::node::GROUP;
+
+use super::World;
+use super::workload::{SharedCopies, Workload};
+use crate::sim::hardware::shared_state::SharedState;
+
+pub(super) fn state_of(workload: &dyn Workload, server: usize) -> Option<SharedState> {
+    workload.shared_copies()?.state(server)
+}
+
+impl World {
+    /// Call it when a server has started. Behind several groups, the program shares the executor's state.
+    pub(super) fn share_state(&mut self, index: usize) {
+        let shared = &mut self.servers[index].hardware.borrow_mut().shared;
+        shared.state = state_of(&*self.workload, index);
+        if let Some(layer) = self.workload.layer(index) {
+            shared.freshness = Arc::default();
+            merged::internal::share_freshness(layer, Arc::clone(&shared.freshness));
+        }
+    }
+
+    /// Call it before a server's step.
+    pub(super) fn ask_for_fresh_state(&mut self, index: usize) {
+        let Some(done) = self.fresh_reads.question(index, self.now) else { return };
+        match (self.workload.layer(index), &mut self.servers[index].process) {
+            (Some(layer), _) => merged::internal::await_fresh(layer, done),
+            (None, process) => {
+                process.iter_mut().zip([done]).for_each(|(it, done)| internal::await_fresh(it, GROUP, done));
+            }
+        }
+    }
+
+    /// What callers have been told since the last call is known from the time `at` on.
+    pub(super) fn note_answers(&mut self, at: i64) {
+        let Some(told) = self.workload.shared_copies().map(SharedCopies::told) else { return };
+        if std::mem::replace(&mut self.noted_answers, told) < told {
+            self.fresh_reads.tell(at, told);
+        }
+    }
+
+    pub(super) fn check_fresh_reads(&mut self) {
+        self.note_answers(self.now);
+        let Some(copies) = self.workload.shared_copies() else { return };
+        let is_known_wrong = |server| copies.is_known_wrong(server);
+        let seen = self.fresh_reads.check(&self.servers, is_known_wrong, self.now, &self.judge);
+        self.noted_answers = self.noted_answers.max(seen);
+        copies.note_seen(self.noted_answers);
+    }
+}

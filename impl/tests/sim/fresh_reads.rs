@@ -1,0 +1,82 @@
+//! Programs that read the state that they share with their machines. Every simulation of a user's machine checks such reads under a
+//! lease. Here the programs also ask their servers, and a server is often descheduled just after an effect.
+
+use std::rc::Rc;
+
+use leasehold::sim::{Fault, Plan};
+use leasehold_engine::clock::millis;
+use leasehold_engine::rng::Rng;
+use leasehold_node::config::LEASE_MS_DEFAULT;
+use leasehold_testkit::internal::with_bad_clocks;
+use leasehold_testkit::internal::workloads::machine::traffic::Traffic;
+use leasehold_testkit::internal::workloads::merged::Merged;
+use leasehold_testkit::internal::world::{Faults, World};
+
+use super::{disputes, machines, seeds};
+
+fn with_readers(mut world: World) -> World {
+    world.fresh_reads.asks = Some(Rng::seeded(world.plan.seed.rotate_left(28)));
+    world.servers.iter().for_each(|it| it.hardware.borrow_mut().is_preempted = true);
+    world
+}
+
+/// Each run has hand-overs, and about half of the other faults.
+fn plan(seed: u64) -> Plan {
+    let (mut rng, usual) = (Rng::seeded(!seed), Plan::of_seed(seed));
+    let others = with_bad_clocks().into_iter().chain([Fault::OtherMembers; 2]).filter(|_| rng.percent(50));
+    Plan {
+        servers: 3,
+        spares: 2,
+        phase2_quorum: None,
+        clients: 3,
+        clients_think: millis(100),
+        lease_ms: LEASE_MS_DEFAULT,
+        election_ms: LEASE_MS_DEFAULT,
+        loss_percent: usual.loss_percent.min(2),
+        strikes: others.chain([Fault::Duel]).collect(),
+        fault_every: millis(1_000),
+        faults_last: millis(2_000),
+        faults_for: millis(12_000),
+        keys: false,
+        ..usual
+    }
+}
+
+/// Returns how many reads there were under a lease, and how many after a question to the server.
+fn run(seed: u64, groups: u16) -> Result<[u64; 2], String> {
+    let mut subject = machines::subject(seed);
+    Rc::get_mut(&mut subject).unwrap().is_burdened = seed.is_multiple_of(2);
+    let mut world = with_readers(match groups {
+        1 => Traffic::world(&plan(seed), Faults::default(), &subject, None),
+        _ => Merged::world(&Plan { spares: 0, ..plan(seed) }, groups, Faults::default(), &subject, None),
+    });
+    world.run()?;
+    Ok([world.fresh_reads.at_once, world.fresh_reads.after_asking])
+}
+
+#[needs::long]
+#[test]
+fn fresh_reads_are_linearizable_between_any_two_effects() {
+    let counts = seeds::run(seeds::chosen(10), |seed| run(seed, 1));
+    assert!(counts.iter().all(|&[at_once, after_asking]| at_once > 0 && after_asking > 0), "{counts:?}");
+}
+
+#[needs::long]
+#[test]
+fn fresh_reads_behind_several_leaders_ask_their_servers() {
+    let counts = seeds::run(seeds::chosen(3), |seed| run(seed, 3));
+    assert!(counts.iter().all(|&[at_once, after_asking]| at_once == 0 && after_asking > 0), "{counts:?}");
+}
+
+#[needs::long]
+#[test]
+fn fresh_reads_show_no_disputed_copy() {
+    seeds::run(seeds::chosen(4), |seed| {
+        let (subject, plan) =
+            (machines::subject(seed), Plan { lease_ms: LEASE_MS_DEFAULT, ..disputes::plan(seed) });
+        disputes::run(
+            with_readers(Traffic::world(&plan, Faults::default(), &subject, None)),
+            &subject.mistake,
+        )
+    });
+}
