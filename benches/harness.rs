@@ -32,13 +32,9 @@ const OPTIONS_WITH_VALUE: [&str; 20] = [
     "--warm-up-time",
 ];
 
-/// A smaller difference from a baseline is called noise. A row's samples are taken within seconds, so they agree far better than
-/// the means of two runs do.
-const NOISE_THRESHOLD: f64 = 0.5;
-
 /// Runs `groups` with `samples` samples for each benchmark, unless the command line asks for another number.
 pub(crate) fn run(samples: usize, groups: impl FnOnce(&mut Criterion)) {
-    join_filters();
+    rewrite_filters(str::to_owned);
     let mut criterion = configured(samples);
     groups(&mut criterion);
     criterion.final_summary();
@@ -51,7 +47,6 @@ pub(crate) fn configured(samples: usize) -> Criterion {
         .sample_size(samples)
         // With the default of 100,000, analysis and plots take longer than the measurement.
         .nresamples(5_000)
-        .noise_threshold(NOISE_THRESHOLD)
         .configure_from_args()
 }
 
@@ -72,14 +67,17 @@ pub(crate) fn arguments() -> (Vec<OsString>, Vec<OsString>) {
     (options, filters)
 }
 
-/// Turns `floor log` into `floor|log`. criterion takes only one filter, and reads the command line itself, so the program
-/// replaces itself with one that has the new arguments.
-fn join_filters() {
-    let (options, filters) = arguments();
-    if filters.len() < 2 {
+/// Rewrites each filter, and turns `floor log` into `floor|log`. criterion takes only one filter, and reads the command line itself, so
+/// the program replaces itself with one that has the new arguments.
+pub(crate) fn rewrite_filters(rewrite: fn(&str) -> String) {
+    let (options, given) = arguments();
+    let rewritten =
+        |filter: &OsString| filter.to_str().map_or_else(|| filter.clone(), |text| rewrite(text).into());
+    let filters: Vec<_> = given.iter().map(rewritten).collect();
+    if filters.len() < 2 && filters == given {
         return;
     }
-    if options.iter().any(|option| option == "--exact") {
+    if filters.len() > 1 && options.iter().any(|option| option == "--exact") {
         eprintln!("error: --exact takes one name. Leave it out to select benchmarks with several filters");
         process::exit(2);
     }
@@ -88,7 +86,7 @@ fn join_filters() {
         Err(error) => error,
     };
     eprintln!(
-        "error: cannot restart with the filters joined: {error}. Give them as one, such as 'floor|log'"
+        "error: cannot restart with the filters rewritten: {error}. Give them as one, such as 'floor|log'"
     );
     process::exit(1);
 }

@@ -32,9 +32,10 @@ impl Row {
         elapsed
     }
 
-    /// Prints a line below criterion's, unless the row was left out or only tested. Its servers should be gone.
-    pub(crate) fn compare_with(&self, Floor { syncs, round_trips, in_words }: Floor) {
-        if self.iterations <= 1 {
+    /// Prints a line below criterion's, unless the row was left out or only tested. Several clients wait for each
+    /// other, so their row gets no line. The row's servers should be gone.
+    pub(crate) fn compare_with(&self, Floor { syncs, round_trips, in_words }: Floor, clients: u64) {
+        if self.iterations <= 1 || clients > 1 {
             return;
         }
         let mut round_trip = Duration::MAX;

@@ -10,7 +10,6 @@ use criterion::{BenchmarkGroup, BenchmarkId, Throughput};
 use leasehold_node::exit::Failure;
 use leasehold_testbed::testbed::free_addresses;
 
-use crate::floor::{LEASE_READ, Row, UPDATE};
 use crate::options::Options;
 use crate::servers::{Cluster, Setup, TIMEOUT, or_exit};
 
@@ -31,25 +30,20 @@ pub(crate) fn across_groups(group: &mut BenchmarkGroup<'_, WallTime>, options: &
     let size =
         if setup.servers == DEFAULT_SERVERS { String::new() } else { format!(", {} servers", setup.servers) };
     let loads = [
-        ("MGET, 32 clients", READERS, READERS, mget(), LEASE_READ),
-        ("pipeline of SETs", 1, PIPELINE_SETS, sets(PIPELINE_SETS), UPDATE),
+        ("MGET, 32 clients", READERS, READERS, mget()),
+        ("pipeline of SETs", 1, PIPELINE_SETS, sets(PIPELINE_SETS)),
     ];
-    for (name, clients, commands, exchange, floor) in loads {
+    for (name, clients, commands, exchange) in loads {
         group.throughput(Throughput::Elements(commands as u64));
         for (groups, label) in [(1, "1 group"), (3, "3 groups")] {
-            let (mut started, mut row) = (None, Row::default());
+            let mut started = None;
             group.bench_function(BenchmarkId::new(name, format!("{label}{size}")), |bencher| {
                 let (_, connections) =
                     started.get_or_insert_with(|| or_exit(start(setup, &options.toml(&[]), groups, clients)));
                 bencher.iter_custom(|iterations| {
-                    row.add(
-                        iterations,
-                        or_exit(time(connections, &exchange, iterations).map_err(Failure::runtime)),
-                    )
+                    or_exit(time(connections, &exchange, iterations).map_err(Failure::runtime))
                 });
             });
-            drop(started);
-            row.compare_with(floor);
         }
     }
 }

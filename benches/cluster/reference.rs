@@ -1,4 +1,4 @@
-//! The reference server of `spec/examples`, under the loads of the engine's rows with three servers and no keys.
+//! The reference server of `spec/examples`, under the loads of the engine's rows with three servers and no encryption.
 
 #[expect(dead_code, reason = "the bench has its own `main`")]
 #[path = "../../spec/examples/own_io.rs"]
@@ -53,7 +53,7 @@ pub(crate) fn rows(group: &mut Group<'_>) {
                 .iter_custom(|iterations| row.add(iterations, or_exit(time(clients, operation, iterations))));
         });
         *running() = None;
-        row.compare_with(floor);
+        row.compare_with(floor, count);
     }
 }
 

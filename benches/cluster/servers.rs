@@ -12,7 +12,7 @@ use leasehold_node::exit::{Exit, Failure};
 use leasehold_store::client::{Destination, poll_status};
 use leasehold_testbed::testbed::{LocalServers, free_addresses};
 
-use crate::{disk, program, reference};
+use crate::{disk, fresh_read, program, reference};
 
 /// How long the servers may leave a client unanswered before the bench fails.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
@@ -34,7 +34,7 @@ pub(crate) struct Setup {
 
 impl fmt::Display for Setup {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{} servers, {}", self.servers, if self.has_keys { "keys" } else { "no keys" })
+        write!(formatter, "{} servers, {}", self.servers, if self.has_keys { "encrypted" } else { "plain" })
     }
 }
 
@@ -121,7 +121,7 @@ pub(crate) fn or_exit<T>(result: Result<T, Failure>) -> T {
         if let Some(mut servers) = running.take() {
             failure = servers.keep_for(failure);
         }
-        *reference::running() = None;
+        (*reference::running(), *fresh_read::running()) = (None, None);
         eprintln!("\nerror: {failure}");
         process::exit(failure.exit as i32)
     })
@@ -136,6 +136,6 @@ pub(crate) fn handle_interrupts() {
 fn on_interrupt() {
     // The locks are held to the end, so that the main thread starts no more servers.
     let (mut running, mut reference) = (running(), reference::running());
-    (*running, *reference) = (None, None);
+    (*running, *reference, *fresh_read::running()) = (None, None, None);
     process::exit(Exit::Interrupted as i32);
 }

@@ -112,7 +112,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         .collect();
     if works.is_empty() {
         return Err(Failure::usage(
-            "no such workload: updates have 1, 64, 256 or 1024 clients, reads, mixed, cold-start and replacement 256, fail-over 16 or 1024, \
+            "no such workload: updates have 1, 64, 256 or 1024 clients, reads, mostly-reads, mixed, cold-start and replacement 256, fail-over 16 or 1024, \
              standstill 16, and syncs 1",
         ));
     }

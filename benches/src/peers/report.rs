@@ -301,7 +301,12 @@ impl Row<'_> {
         let figure = self.figure().expect("a row has an outcome");
         let latency = |quantile| match self.work.kind {
             Kind::FailOver | Kind::Standstill | Kind::Syncs => String::new(),
-            Kind::Updates | Kind::Mixed | Kind::ColdStart | Kind::Reads | Kind::Replacement => {
+            Kind::Updates
+            | Kind::Mixed
+            | Kind::ColdStart
+            | Kind::Reads
+            | Kind::MostlyReads
+            | Kind::Replacement => {
                 self.latency(quantile).map_or(String::new(), |spread| thousands(spread.median))
             }
         };
@@ -359,7 +364,7 @@ fn system_object(system: System, version: &str) -> Value {
 
 fn figure(kind: Kind, outcome: &Outcome) -> f64 {
     match kind {
-        Kind::Updates | Kind::Mixed | Kind::ColdStart | Kind::Reads => outcome.per_second,
+        Kind::Updates | Kind::Mixed | Kind::ColdStart | Kind::Reads | Kind::MostlyReads => outcome.per_second,
         Kind::FailOver | Kind::Standstill | Kind::Replacement => outcome.longest_pause_ms.unwrap_or(f64::NAN),
         Kind::Syncs => outcome.syncs_per_update.unwrap_or(f64::NAN),
     }
@@ -369,7 +374,7 @@ fn figure(kind: Kind, outcome: &Outcome) -> f64 {
 fn times_as_good(kind: Kind, base: &Outcome, other: &Outcome) -> Option<f64> {
     let (base, other) = (figure(kind, base), figure(kind, other));
     match kind {
-        Kind::Updates | Kind::Mixed | Kind::ColdStart | Kind::Reads => Some(base / other),
+        Kind::Updates | Kind::Mixed | Kind::ColdStart | Kind::Reads | Kind::MostlyReads => Some(base / other),
         Kind::FailOver | Kind::Standstill | Kind::Replacement => Some(other / base),
         Kind::Syncs => None,
     }

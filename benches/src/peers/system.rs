@@ -37,6 +37,10 @@ pub(super) enum System {
     Openraft,
     /// The same map on openraft, with one call for each operation
     OpenraftSingle,
+    /// The same map on a stand-in that only sends, syncs and applies, with the program's own group commit
+    Floor,
+    /// The same map on that stand-in, with one call for each operation
+    FloorSingle,
     /// The crate omnipaxos
     Omnipaxos,
     /// The program of --baseline, like `leasehold`
@@ -47,7 +51,7 @@ pub(super) enum System {
 
 impl System {
     /// All but the baselines.
-    pub(super) const ALL: [Self; 9] = [
+    pub(super) const ALL: [Self; 11] = [
         Self::Leasehold,
         Self::LeaseholdKeys,
         Self::LeaseholdNetwork,
@@ -55,6 +59,8 @@ impl System {
         Self::Openraft,
         Self::LeaseholdMapSingle,
         Self::OpenraftSingle,
+        Self::Floor,
+        Self::FloorSingle,
         Self::Etcd,
         Self::Omnipaxos,
     ];
@@ -62,16 +68,18 @@ impl System {
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Leasehold => "leasehold",
-            Self::LeaseholdKeys => "leasehold, keys",
-            Self::LeaseholdNetwork => "leasehold, keys, 1,200 B",
+            Self::LeaseholdKeys => "leasehold, encrypted",
+            Self::LeaseholdNetwork => "leasehold, encrypted, 1,200 B",
             Self::Etcd => "etcd",
             Self::LeaseholdMap => "map on leasehold",
             Self::LeaseholdMapSingle => "map on leasehold, single calls",
             Self::Openraft => "map on openraft",
             Self::OpenraftSingle => "map on openraft, single calls",
+            Self::Floor => "map on the floor",
+            Self::FloorSingle => "map on the floor, single calls",
             Self::Omnipaxos => "omnipaxos",
             Self::Baseline => "baseline",
-            Self::BaselineNetwork => "baseline, keys, 1,200 B",
+            Self::BaselineNetwork => "baseline, encrypted, 1,200 B",
         }
     }
 
@@ -92,6 +100,8 @@ impl System {
             Self::LeaseholdMapSingle => map("leasehold", "single"),
             Self::Openraft => map("openraft", "grouped"),
             Self::OpenraftSingle => map("openraft", "single"),
+            Self::Floor => map("floor", "grouped"),
+            Self::FloorSingle => map("floor", "single"),
             Self::Etcd => Some(Other::Etcd),
             Self::Omnipaxos => Some(Other::Omnipaxos),
         }
@@ -100,8 +110,8 @@ impl System {
     /// The same program with Leasehold as its library, if this system has another.
     pub(super) fn on_leasehold(self) -> Option<Self> {
         match self {
-            Self::Openraft => Some(Self::LeaseholdMap),
-            Self::OpenraftSingle => Some(Self::LeaseholdMapSingle),
+            Self::Openraft | Self::Floor => Some(Self::LeaseholdMap),
+            Self::OpenraftSingle | Self::FloorSingle => Some(Self::LeaseholdMapSingle),
             _ => None,
         }
     }
@@ -133,6 +143,9 @@ impl System {
             Self::Openraft | Self::OpenraftSingle => {
                 "a plain log in a file that is filled with zeros and then reused; fdatasync before every acknowledgement, one for all that came in"
             }
+            Self::Floor | Self::FloorSingle => {
+                "a file that is reused; one write with O_DSYNC, past the page cache, for all that came in"
+            }
             Self::Omnipaxos => {
                 "omnipaxos_storage (RocksDB), whose every write is synced; all that came in is one entry of the log"
             }
@@ -142,6 +155,11 @@ impl System {
     /// Whether it supports this workload. In omnipaxos a membership change needs a new log, which is left to the user.
     pub(super) fn can(self, kind: Kind) -> bool {
         match kind {
+            Kind::FailOver | Kind::Standstill | Kind::Replacement
+                if matches!(self, Self::Floor | Self::FloorSingle) =>
+            {
+                false
+            }
             Kind::Replacement => {
                 self != Self::Omnipaxos && !self.is_baseline() && !self.is_map_on_leasehold()
             }
@@ -169,6 +187,9 @@ impl System {
             Self::Openraft | Self::OpenraftSingle => {
                 "defaults: heartbeat 50 ms, election 150 to 300 ms; lease reads, checked by the caller; streamed appends; TCP, bincode"
             }
+            Self::Floor | Self::FloorSingle => {
+                "a fixed leader; no checksums, sessions or snapshots; reads check nothing; TCP"
+            }
             Self::Omnipaxos => {
                 "tick 10 ms, election timeout 10 ticks; reads are entries of the log, as in its examples; TCP, bincode"
             }
@@ -185,6 +206,7 @@ impl System {
             | Self::LeaseholdMap
             | Self::LeaseholdMapSingle => Ok(env!("CARGO_PKG_VERSION").into()),
             Self::Baseline | Self::BaselineNetwork => Ok("(the program of --baseline)".into()),
+            Self::Floor | Self::FloorSingle => Ok("(no library)".into()),
             Self::Etcd => etcd_version(),
             Self::Openraft | Self::OpenraftSingle => locked("openraft"),
             Self::Omnipaxos => Ok(format!(

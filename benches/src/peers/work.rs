@@ -39,6 +39,8 @@ pub(super) enum Kind {
     Updates,
     /// Linearizable reads
     Reads,
+    /// Linearizable reads beside 10 % updates
+    MostlyReads,
     /// Updates while the leader is killed (SIGKILL)
     FailOver,
     /// Updates while the leader is paused (SIGSTOP), so that it fails silently
@@ -93,6 +95,7 @@ impl Work {
             work(Kind::Updates, 256),
             work(Kind::Updates, 1024),
             work(Kind::Reads, 256),
+            work(Kind::MostlyReads, 256),
             fault(Kind::FailOver, CLIENTS_OF_FAIL_OVER[0]),
             fault(Kind::FailOver, CLIENTS_OF_FAIL_OVER[1]),
             fault(Kind::Standstill, CLIENTS_OF_FAIL_OVER[0]),
@@ -115,7 +118,7 @@ impl Work {
 
     /// Whether every key is given a value first. A few keys get theirs during the warm-up, unless they are only read.
     pub(super) fn begins_filled(&self) -> bool {
-        self.kind == Kind::Reads || self.keys > KEYS && self.kind != Kind::Mixed
+        matches!(self.kind, Kind::Reads | Kind::MostlyReads) || self.keys > KEYS && self.kind != Kind::Mixed
     }
 
     /// Brings new servers into their steady state, if this workload asks for that. `run` returns how many updates it made.
@@ -145,6 +148,7 @@ impl Work {
             Kind::ColdStart => "cold start",
             Kind::Mixed => "mixed",
             Kind::Reads => "reads",
+            Kind::MostlyReads => "90 % reads",
             Kind::FailOver => "fail-over",
             Kind::Standstill => "leader stands still",
             Kind::Replacement => "server replaced",

@@ -54,7 +54,8 @@ fn series(rows: &[&Row<'_>], drawn: Drawn) -> Vec<Series> {
         let points = points.filter_map(|row| drawn(row).map(|spread| (x(row), spread)));
         // Nothing at all has no place on a logarithmic axis.
         let points: Vec<_> = points.filter(|(_, spread)| spread.median > 0.0).collect();
-        let is_single = matches!(system, System::LeaseholdMapSingle | System::OpenraftSingle);
+        let is_single =
+            matches!(system, System::LeaseholdMapSingle | System::OpenraftSingle | System::FloorSingle);
         let mark =
             if system.authenticated() || is_single { Mark::DashesWithDots } else { Mark::LineWithDots };
         let medians = points.iter().map(|(x, spread)| (*x, spread.median)).collect();
@@ -77,5 +78,6 @@ fn colour(system: System) -> Colour {
         System::LeaseholdMap | System::LeaseholdMapSingle => Colour::Pink,
         System::Openraft | System::OpenraftSingle => Colour::Green,
         System::Omnipaxos => Colour::Violet,
+        System::Floor | System::FloorSingle => Colour::Grey,
     }
 }

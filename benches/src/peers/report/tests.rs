@@ -18,7 +18,7 @@ fn outcome(per_second: f64, pause: Option<f64>) -> Outcome {
 /// Two rounds: updates of three systems, and fail-overs of two.
 fn report() -> Report {
     let works = Work::all(Duration::from_secs(5), Duration::from_secs(1), KEYS);
-    let (updates, fails) = (works[3].clone(), works[5].clone());
+    let (updates, fails) = (works[3].clone(), works[6].clone());
     let mut measured = Vec::new();
     let mut add = |round, system, work: &Work, outcome| {
         measured.push(Measurement { round, system, work: work.clone(), outcome });

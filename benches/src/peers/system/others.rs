@@ -199,6 +199,8 @@ impl Processes {
         }
         if work.kind == Kind::Reads {
             command.arg("--reads");
+        } else if work.kind == Kind::MostlyReads {
+            command.args(["--reads", "--updates-percent", "10"]);
         }
         if work.begins_filled() {
             command.arg("--fill");

@@ -132,6 +132,7 @@ fn load_of(work: &Work) -> Load {
         value_bytes: work.value_bytes,
         read_share: match work.kind {
             Kind::Reads => 1.0,
+            Kind::MostlyReads => 0.9,
             Kind::Mixed => 0.25,
             _ => 0.0,
         },

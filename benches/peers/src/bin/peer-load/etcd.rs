@@ -235,8 +235,8 @@ async fn client(shared: Rc<Shared>) {
     let (from, until) = (shared.work.borrow().from, shared.work.borrow().until);
     loop {
         let begun = Instant::now();
-        let key = shared.work.borrow_mut().key();
-        while !attempt(&shared, &key).await {
+        let (key, reads) = shared.work.borrow_mut().next();
+        while !attempt(&shared, &key, reads).await {
             shared.measured.borrow_mut().retries += 1;
             sleep(ROTATE_AFTER).await;
         }
@@ -249,10 +249,10 @@ async fn client(shared: Rc<Shared>) {
 }
 
 /// Sends one request. On failure, switches to the next server and returns false.
-async fn attempt(shared: &Shared, key: &[u8]) -> bool {
+async fn attempt(shared: &Shared, key: &[u8], reads: bool) -> bool {
     let server = shared.server.get();
     let channel = &shared.channels[server];
-    let (reads, attempt) = (shared.work.borrow().reads, shared.work.borrow().attempt);
+    let attempt = shared.work.borrow().attempt;
     let key = key.to_vec();
     let asked = async {
         if reads {

@@ -114,8 +114,8 @@ pub(crate) fn run(mut work: Work, progress: &Progress) -> io::Result<Measured> {
 }
 
 fn next(work: &mut Work) -> Operation {
-    let key = work.key();
-    if work.reads { Operation::Get(key) } else { Operation::Put(Put { key, value: work.value.clone() }) }
+    let (key, reads) = work.next();
+    if reads { Operation::Get(key) } else { Operation::Put(Put { key, value: work.value.clone() }) }
 }
 
 /// Runs the clients against one server until the deadline, or until it fails or does not lead.

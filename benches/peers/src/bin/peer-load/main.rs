@@ -52,6 +52,9 @@ struct Arguments {
     /// Read, instead of updating
     #[arg(long)]
     reads: bool,
+    /// With `--reads`, update in this percentage of the operations
+    #[arg(long, default_value_t = 0)]
+    updates_percent: u64,
     /// Give every key a value first, as `--reads` does
     #[arg(long)]
     fill: bool,
@@ -100,7 +103,7 @@ struct Work {
     /// The server to begin with.
     leader: usize,
     clients: usize,
-    reads: bool,
+    updates_percent: u64,
     value: Vec<u8>,
     keys: u64,
     seed: u64,
@@ -111,14 +114,15 @@ struct Work {
 }
 
 impl Work {
-    /// The next pseudorandom key.
-    fn key(&mut self) -> Vec<u8> {
+    /// The next pseudorandom key, and whether it is to be read.
+    fn next(&mut self) -> (Vec<u8>, bool) {
         // SplitMix64 (Steele, Lea, Flood: Fast splittable pseudorandom number generators, 2014).
         self.seed = self.seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.seed;
         mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        key((mixed ^ (mixed >> 31)) % self.keys)
+        mixed ^= mixed >> 31;
+        (key(mixed % self.keys), mixed / self.keys % 100 >= self.updates_percent)
     }
 }
 
@@ -153,7 +157,7 @@ fn main() -> Result<(), String> {
                 // Spread the clients evenly; the first connections take the remainder.
                 clients: arguments.clients / connections
                     + usize::from(index < arguments.clients % connections),
-                reads: arguments.reads,
+                updates_percent: if arguments.reads { arguments.updates_percent } else { 100 },
                 value: vec![b'v'; arguments.value_bytes],
                 keys: arguments.keys,
                 seed: arguments.seed.wrapping_mul(1 << 32).wrapping_add(index as u64),

@@ -79,7 +79,7 @@ impl<L: Library> FrontEnd<L> {
             }
             (Operation::Get(key), Calls::Single) => {
                 tokio::spawn(async move {
-                    responder.send(library.read_barrier().await.then(|| library.map().lock().get(&key)));
+                    responder.send(library.read(|map| map.get(&key)).await);
                 });
             }
             (Operation::Leads, _) => responder.send(library.leads().then(Vec::new)),
@@ -123,12 +123,13 @@ async fn write_in_groups(library: Arc<impl Library>, mut puts: UnboundedReceiver
     }
 }
 
-/// Serves all queued reads after one barrier.
+/// Serves all queued reads with one call.
 async fn read_in_groups(library: Arc<impl Library>, mut reads: UnboundedReceiver<(Vec<u8>, Responder)>) {
     let mut waiting = Vec::new();
     while reads.recv_many(&mut waiting, usize::MAX).await > 0 {
-        let is_current = library.read_barrier().await;
-        let map = library.map().lock();
-        waiting.drain(..).for_each(|(key, responder)| responder.send(is_current.then(|| map.get(&key))));
+        let values =
+            library.read(|map| waiting.iter().map(|(key, _)| map.get(key)).collect::<Vec<_>>()).await;
+        let mut values = values.into_iter().flatten();
+        waiting.drain(..).for_each(|(_, responder)| responder.send(values.next()));
     }
 }

@@ -2,7 +2,7 @@
 
 use clap::ValueEnum;
 
-use crate::map::SharedMap;
+use crate::map::Map;
 
 /// With group commit, so many entries are in flight: one is synced while the one before is replicated.
 pub(crate) const ENTRIES_IN_FLIGHT: usize = 4;
@@ -15,15 +15,13 @@ pub(crate) enum Calls {
     Single,
 }
 
-/// Each method returns false if this server could not do what was asked.
+/// Each method returns false or none if this server could not do what was asked.
 pub(crate) trait Library: Send + Sync + 'static {
-    fn map(&self) -> &SharedMap;
-
     /// Replicates an entry, and waits until the map has its updates.
     fn write(&self, entry: Vec<u8>) -> impl Future<Output = bool> + Send;
 
-    /// Waits until the map has every update that was acknowledged before this call.
-    fn read_barrier(&self) -> impl Future<Output = bool> + Send;
+    /// Looks at the map, once that has every update that was acknowledged before this call.
+    fn read<T>(&self, look: impl FnMut(&Map) -> T + Send) -> impl Future<Output = Option<T>> + Send;
 
     fn leads(&self) -> bool;
 
