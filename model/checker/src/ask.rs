@@ -67,8 +67,9 @@ impl std::error::Error for Unanswered {}
 
 impl Ask {
     /// Questions for the reduced search. They may name a server or an update, so no search uses symmetry for them.
+    /// They may look at a server between two steps of its own, so its messages to itself can be late like any others.
     pub fn new(scope: &Scope) -> Self {
-        let mut scope = Scope { probes: &[], ..scope.clone() };
+        let mut scope = Scope { probes: &[], own_late: true, ..scope.clone() };
         (scope.limits.distinct_servers, scope.limits.distinct_updates) = (true, true);
         Self { scope, engine: Engine::Reduced, time_limit: None }
     }

@@ -4,7 +4,7 @@
 //!
 //! A new one says in `can_fail` which bounds a violation needs. `model/src/tell/why.rs` explains violations.
 
-use spec::{Epoch, Phase, Rules, ServerId};
+use spec::{Epoch, Phase, Rules, ServerId, Slot};
 
 use crate::scope::Scope;
 use crate::state::{
@@ -90,7 +90,7 @@ pub const PROPERTIES: &[Property] = &[
     },
     Property {
         name: "reads",
-        says: "A read sees every update that was acknowledged, or read, before it began (invariant R1).",
+        says: "A read sees every update that was acknowledged, or read, before it began (invariant R1). A read under a lease also sees all that any server has applied.",
         holds: reads,
     },
     Property {
@@ -119,7 +119,7 @@ pub const PROPERTIES: &[Property] = &[
     Property { name: NO_PANIC, says: "No handler panics.", holds: |seen| seen.ghost.broken & PANICKED == 0 },
     Property {
         name: BATCHES,
-        says: "A server that takes several proposals, votes or updates at once does what it would do with them one by one.",
+        says: "A server that takes several proposals, votes or updates at once does what it would do with them one by one. Its read window is open just when it would serve a read at once.",
         // It needs the network, so `System::holds` judges it.
         holds: |_| true,
     },
@@ -226,6 +226,11 @@ fn recovers(seen: &Seen<'_>) -> bool {
 }
 
 fn reads(seen: &Seen<'_>) -> bool {
-    seen.ghost.stands(Broken::Read)
-        && seen.servers.iter().all(|server| server.readable.is_none_or(|slot| slot >= seen.ghost.visible))
+    seen.ghost.stands(Broken::Read) && no_reader_lags(seen.servers, seen.ghost.visible)
+}
+
+/// Whether every lease read would see the `visible` slot, and all that any server has applied: a client may have read that there.
+pub(crate) fn no_reader_lags(servers: &[FactsRef], visible: Slot) -> bool {
+    let shown = servers.iter().map(|server| server.applied_to).fold(visible, Slot::max);
+    servers.iter().all(|server| server.readable.is_none_or(|slot| slot >= shown))
 }

@@ -11,8 +11,9 @@ use spec::Slot;
 use super::Liveness;
 use super::cache::Cache;
 use crate::scope::Scope;
-use crate::state::{Choice, Facts, FactsRef, Node};
+use crate::state::{Choice, FactsRef, Node};
 use crate::system::applied::{at_most_once, prefixes};
+use crate::system::properties::no_reader_lags;
 
 pub(super) const AGREEMENT: &str = "agreement";
 
@@ -53,15 +54,12 @@ pub(super) fn violated(
 ) -> Option<&'static str> {
     let differs =
         |(slot, value): &(Slot, Choice)| other.committed.iter().any(|(at, held)| at == slot && held != value);
-    // The other server may have answered a client from any slot that it has applied.
-    let is_stale =
-        |reader: &Facts, other: &Facts| reader.readable.is_some_and(|slot| slot < other.applied_to);
     let verdicts = [
         (AGREEMENT, one.committed.iter().any(differs)),
         ("prefixes", !prefixes(&[one, other])),
         ("at most once", !at_most_once(&[one, other])),
         ("lease exclusivity", one.holder && other.holder),
-        ("reads", is_stale(&one, &other) || is_stale(&other, &one)),
+        ("reads", !no_reader_lags(&[one, other], Slot::NONE)),
     ];
     verdicts
         .into_iter()
