@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The project's pages in a real browser. Whatever is read must stand out and fit, wide and narrow, light and dark.
 #
-# ci/model/browser.sh [explorer|reports|status]: one of them, or all. Screenshots are left in target/browser. Another browser than
+# ci/model/browser.sh [explorer|tour|reports|status]: one of them, or all. Screenshots are left in target/browser. Another browser than
 # Chromium from the path: CHROMIUM=/path/to/chrome.
 source "$(dirname "$0")/../env.sh"
 need jq
@@ -81,7 +81,7 @@ explorer() (
     readonly VARIANTS=(lowest-view hole-filled-with-anything new-update-in-reported-slot thesis-bare-decided-range applied-across-gap
         log-replayed-twice failed-write-reported-done accept-before-durable minority-vote-ignored read-by-role thesis-refusal-quits
         promises-below no-retry thesis-grant-forgotten)
-    readonly DIAGRAM=('server 2' 'crashes and restarts' 'holds the lease' 'Grant(' 'its grant is forgotten')
+    readonly DIAGRAM=('server 2' 'crashes and restarts' 'holds the lease' 'Grant(' 'forgets its grant to server 0')
     readonly TIMEOUT_S=60
     local into=target/browser/explorer
     mkdir -p "$into"
@@ -209,7 +209,7 @@ explorer() (
         code=0
         "$model" check --variant "$variant" --save "$directory/$variant.json" >/dev/null 2>&1 || code=$?
         ((code == 10)) || fail "model check --variant $variant ended with exit code $code"
-        property=$(jq -r .property "$directory/$variant.json")
+        property=$(jq -r '.property | sub("recoverability"; "progress")' "$directory/$variant.json")
         visit "$directory/$variant.json"
         own
         if [[ $variant == thesis-grant-forgotten ]]; then
@@ -225,6 +225,16 @@ explorer() (
     for word in "${DIAGRAM[@]}"; do
         grep -qF "$word" <<<"$diagram" || fail "$variant: the diagram does not say '$word'"
     done
+
+    # The README's example, on a small laptop. The browser's own bars take some of its 768 pixels.
+    serve --variant grant-forgotten
+    open "$theirs_link"
+    call Emulation.setDeviceMetricsOverride '{"width":1366,"height":680,"deviceScaleFactor":1,"mobile":false}'
+    await 'innerWidth === 1366 && document.querySelector("svg.diagram") !== null' "stateright's page has no diagram"
+    picture "$into/laptop-stateright.png"
+    ask '[...document.querySelectorAll("svg.diagram text")].find((it) => it.textContent.startsWith("broken here")).getBoundingClientRect().bottom | 0'
+    ((told <= 680)) || fail "the diagram's violation is $told pixels down, and so below a laptop's screen"
+    leave
 
     # Five servers make the widest diagram.
     serve majorities --variant thesis-quorum-half
@@ -270,6 +280,39 @@ explorer() (
     ask 'document.getElementById("where").textContent'
     [[ $told == "$(jq '.steps | length' "$directory/$variant.json") of"* ]] || fail "the exported page finds another run: $told"
     look exported 1300 light
+)
+
+# The tour's file, played to its end without a network.
+tour() (
+    readonly TIMEOUT_S=20
+    readonly ENDS=(agreement agreement agreement 'lease exclusivity' reads '')
+    local into=target/browser/tour stop=0 verdict
+    mkdir -p "$into"
+    directory=$(mktemp -d)
+    trap 'exec 8>&-; wait; rm -rf "$directory"' EXIT
+    drive
+    open "file://$PWD/docs/tour.html"
+    call Emulation.setDeviceMetricsOverride '{"width":1300,"height":900,"deviceScaleFactor":1,"mobile":false}'
+    for broken in "${ENDS[@]}"; do
+        stop=$((stop + 1)) verdict=${broken:+Broken here: $broken.}
+        await "/^Tour, $stop of ${#ENDS[@]}:[^]*\\?\\s+Show what would happen$/.test(document.getElementById('tour')?.innerText)" "stop $stop asks no question"
+        ask 'document.getElementById("verdict").innerText'
+        [[ $told != *'Broken here'* ]] || fail "stop $stop answers before anybody has thought"
+        picture "$into/$stop-question.png"
+        ask 'document.querySelector("#tour button").click()'
+        await "document.getElementById('forward').disabled && document.getElementById('verdict').innerText.startsWith('${verdict:-Nothing is broken}')" \
+            "stop $stop does not end with '${verdict:-Nothing is broken}'"
+        if [[ -n $broken ]]; then
+            ask 'document.getElementById("meant").click()'
+            await '/Step \d+/.test(document.getElementById("answer").innerText)' "stop $stop names no rule"
+        fi
+        picture "$into/$stop-answer.png"
+        ask 'document.querySelector("#tour button")?.click()'
+    done
+    await 'document.getElementById("tour").innerText.includes("That was the tour")' "the tour has no end"
+    ask 'performance.getEntriesByType("resource").length'
+    ((told == 0)) || fail "the tour's file loads something"
+    echo "the tour plays to its end: $into"
 )
 
 # The model's HTML reports: they ask for nothing, and nothing overflows or covers something else. What is measured is measured in the page, by
@@ -536,11 +579,12 @@ MEASURE
 )
 
 case ${1:-all} in
-    explorer | reports | status) "$1" ;;
+    explorer | tour | reports | status) "$1" ;;
     all)
         explorer
+        tour
         reports
         status
         ;;
-    *) fail "usage: ci/model/browser.sh [explorer|reports|status]" ;;
+    *) fail "usage: ci/model/browser.sh [explorer|tour|reports|status]" ;;
 esac

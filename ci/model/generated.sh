@@ -51,5 +51,5 @@ if [[ $1 == count ]]; then
     echo "the plain search passes $(grep -c ' states$' "$verdicts") scopes; $(grep -c ' fit$' "$verdicts") do not fit $MEMORY_GIB GiB"
 else
     { awk -v pattern="$PATTERN" '$1 !~ pattern' "$GAPS"; sed '/ holds$/d' "$verdicts"; } | LC_ALL=C sort --output "$GAPS"
-    echo "wrote $GAPS; now update the tables (model/README.md)"
+    echo "wrote $GAPS; now update the tables (model/REFERENCE.md)"
 fi

@@ -62,7 +62,7 @@ judge() {
     case $code in
         0) echo survived ;;
         10) echo violated ;;
-        12) grep -q "'recoverability' is violated" "$1" && echo violated || echo unreached ;;
+        12) grep -q "'progress' is violated" "$1" && echo violated || echo unreached ;;
         101) echo panic ;;
         14 | 134 | 137 | 152) echo incomplete ;; # By its own account, out of memory, or out of time.
         *) fail "model check ended with exit code $code: see $1" ;;

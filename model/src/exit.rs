@@ -16,7 +16,8 @@ pub enum Exit {
     Violated = 10,
     /// A probe was never reached, a branch never exercised, or a state cannot recover.
     NotReached = 12,
-    /// A variant survived, or a control fell; or a part of a machine is not needed, or cannot happen.
+    /// A variant survived, or a control fell; or a part of a machine is not needed, or cannot happen; or, if asked, a saved
+    /// run is no longer possible.
     Survived = 13,
     /// Interrupted, or a limit was reached: no verdict on the unexplored or unproved rest.
     Incomplete = 14,

@@ -1,6 +1,7 @@
 //! Presents the results of runs, scopes and proofs as text, diagrams, files and tables.
 
 pub mod act;
+mod changes;
 pub mod diagram;
 pub mod difference;
 pub mod explore;
@@ -19,6 +20,6 @@ pub mod saved;
 pub mod standing;
 pub mod tour;
 pub mod trials;
-mod violations;
+pub(crate) mod violations;
 pub mod why;
 pub mod words;

@@ -35,9 +35,9 @@ fn every_engine_answers_always_and_sometimes_with_a_shortest_run() {
         let found = answers.map(Result::unwrap).map(|it| (it.holds, it.run.map(|run| run.steps())));
         let expected = [
             (true, None),
-            (false, Some(6)),
-            (true, Some(3)),
-            (true, Some(3)),
+            (false, Some(10)),
+            (true, Some(5)),
+            (true, Some(4)),
             (false, None),
             (false, Some(0)),
         ];

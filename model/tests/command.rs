@@ -105,11 +105,11 @@ fn check_says_a_line_a_scope_and_a_verdict_and_the_rest_if_asked() {
     let brief = printed(&["check", "forwarding", "evicted"], Exit::Done);
     let lines: Vec<_> = brief.lines().collect();
     let endings = [
-        "Worst time to recover, in election timeouts and without back-off: ",
+        "Longest time to finish the work, in election timeouts and without back-off: ",
         "",
         "Not applicable within these bounds: lease exclusivity, ",
         "Safety:     agreement and 11 more properties hold in every ",
-        "Progress:   a healthy quorum recovers from every reachable state of both scopes, also under load and with any lasting fault that leaves a quorum.",
+        "Progress:   a healthy quorum can finish its work from every reachable state of both scopes, also under load and with any lasting fault that leaves a quorum.",
         "Refinement: every step in both scopes ",
     ];
     assert!(

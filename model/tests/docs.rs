@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use crate::pages;
 use crate::pages::part;
+use model::internal::called;
 use model::scope::generated::{self, Coverage};
 use model::scope::{self, FEATURES, SCOPES, Scope};
 use model::system::probes::LIMITS;
@@ -42,11 +43,23 @@ fn the_tables_are_those_of_the_code() {
 
     let mut table = String::from("| property | what it says |\n| --- | --- |\n");
     for property in PROPERTIES {
-        let _ = writeln!(table, "| {} | {} |", property.name, property.says);
+        let _ = writeln!(table, "| {} | {} |", called(property.name), property.says);
     }
     hold("properties", &table);
 
     hold("variants", &model::variants::table::markdown());
+}
+
+#[test]
+#[needs::long]
+fn the_tours_file_is_what_this_build_exports() {
+    let (path, page) =
+        (concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/tour.html"), model::internal::tour_page().unwrap());
+    if std::env::var_os("UPDATE_DOCS").is_some() {
+        std::fs::write(path, &page).unwrap();
+    }
+    let is_current = std::fs::read_to_string(path).is_ok_and(|file| file == page);
+    assert!(is_current, "{path} is out of date: cargo run -p model -- tour --export docs/tour.html");
 }
 
 /// What the generated scopes cover, and how many of each shape count.

@@ -139,7 +139,7 @@ fn the_oracle_of_long_runs_tells_the_harm_of_broken_rules() {
         ("thesis-promise-despite-lease", "lease exclusivity"),
         ("read-by-role", "reads"),
         ("snapshot-refutes-nobody", "refinement"),
-        ("no-patience", "recoverability"),
+        ("no-patience", "progress"),
         ("late-prepare-asserted", "no panic"),
     ] {
         let (code, said) = model(&format!("simulate --long --seed 7 --walks 4000 --variant {options}"));

@@ -130,7 +130,11 @@ fn named(arguments: &Arguments) -> Result<World, Failure> {
     if let Some(property) =
         rules.0.and_then(|description| description.falls).filter(|falls| !is_skipped(&scope, falls))
     {
-        eprintln!("Searching {} for a state that breaks '{property}' …", scope.name);
+        eprintln!(
+            "Searching {} for a state that breaks '{}' …",
+            scope.name,
+            model::internal::called(property)
+        );
     }
     Ok(World::new(&scope, rules.variant(), reductions(arguments.no_reductions)))
 }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use model::exit::{Exit, Failure};
-use model::internal::{Recorded, SavedRun};
+use model::internal::{Recorded, SavedRun, as_started, called, refusing_rule};
 use model::system::System;
 use model::system::properties::{PROPERTIES, place};
 use model::tell::act::Act;
@@ -31,7 +31,7 @@ Examples:
 
 Exit codes:
   0 the property now holds, 1 a step is no longer possible or the file cannot be read, 10 the property is still
-  violated, 20 the file is damaged";
+  violated, 20 the file is damaged. With --detailed-exit-code, a step that is no longer possible gives 13.";
 
 /// The command line of `model replay`.
 #[derive(Args)]
@@ -57,9 +57,18 @@ pub(crate) struct Arguments {
     /// Print every state as JSON, in the Informal Trace Format of Apalache and Quint
     #[arg(long, conflicts_with_all = ["json", "svg", "step"])]
     itf: bool,
+    /// Exit with 13 if a step is no longer possible, so that 1 means only an error
+    #[arg(long)]
+    detailed_exit_code: bool,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
+    let exit = replay_file(arguments)?;
+    // Scripts rely on the code that an impossible run shares with errors.
+    Ok(if exit == Exit::Runtime && arguments.detailed_exit_code { Exit::Survived } else { exit })
+}
+
+fn replay_file(arguments: &Arguments) -> Result<Exit, Failure> {
     let saved = match SavedRun::read(&arguments.file)? {
         SavedRun::InScope(saved) => *saved,
         SavedRun::Recorded(saved) => return replay_recorded(arguments, *saved),
@@ -108,7 +117,12 @@ fn replay_recorded(arguments: &Arguments, saved: Recorded) -> Result<Exit, Failu
         return print(&format!("{json}\n")).map(|()| exit);
     }
     let rules = variant.map_or("this build's rules".into(), |name| format!("variant {name}"));
-    print(&format!("'{}'\nby {rules}, {} steps\n\n{}\n", saved.property, run.steps.len(), run.setting))?;
+    print(&format!(
+        "'{}'\nby {rules}, {} steps\n\n{}\n",
+        called(&saved.property),
+        run.steps.len(),
+        run.setting
+    ))?;
     let mut waiting = arguments.step && std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     for (number, step) in (1..).zip(&run.steps) {
         let state =
@@ -148,7 +162,7 @@ fn tell(wait: bool, system: &System, saved: &Saved, replayed: &Replay) -> Result
         .run
         .windows(2)
         .filter_map(|pair| Some(words::step(system, &pair[0].0, pair[0].1?, &pair[1].0)));
-    let key = notation::printed(&system.scope, &run.flatten().collect::<Vec<_>>().join("\n"));
+    let key = notation::printed(&as_started(system), &run.flatten().collect::<Vec<_>>().join("\n"));
     print(&format!("{}\n\n{key}", heading(system, saved)))?;
     let mut waiting = wait && std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     for (place, pair) in replayed.run.windows(2).enumerate() {
@@ -172,9 +186,9 @@ fn heading(system: &System, saved: &Saved) -> String {
     };
     format!(
         "'{}' in scope {} ({})\nby {rules}, {} steps",
-        if saved.property == EVERY_PROPERTY { &saved.why } else { &saved.property },
+        if saved.property == EVERY_PROPERTY { &saved.why } else { called(&saved.property) },
         saved.scope.name,
-        system.scope.bounds(),
+        as_started(system).bounds(),
         saved.steps.len()
     )
 }
@@ -224,7 +238,7 @@ fn conclusion(system: &System, saved: &Saved, replayed: &Replay) -> String {
     let (subject, still, now) = match &*saved.property {
         EVERY_PROPERTY if skipped(system).is_empty() => ("Every property".into(), "", ""),
         EVERY_PROPERTY => ("Every property that is not skipped".into(), "", ""),
-        property => (format!("'{property}'"), " still", " now"),
+        property => (format!("'{}'", called(property)), " still", " now"),
     };
     if let Some((step, property, reason)) = violation(system, saved, replayed) {
         let is_ahead = place(property).is_some_and(|at| system.holds(at, &replayed.run[step].0));
@@ -234,10 +248,19 @@ fn conclusion(system: &System, saved: &Saved, replayed: &Replay) -> String {
             (0, false) => "in the initial state".into(),
             _ => format!("after step {step}"),
         };
-        return format!("It{still} fails: '{property}' {how} {when}.\n{}", report::sentence(&reason));
+        return format!(
+            "It{still} fails: '{}' {how} {when}.\n{}",
+            called(property),
+            report::sentence(&reason)
+        );
     }
     if let Some(refused) = &replayed.refused {
-        return format!("The run is impossible under these rules: {refused}\n{subject} holds up to there.");
+        let rule = system.followed().is_none().then(|| refusing_rule(saved)).flatten();
+        let why = rule.map_or_else(
+            || refused.to_string(),
+            |rule| format!("step {} is not possible: {}.\n{rule}", refused.step, refused.action),
+        );
+        return format!("The run is impossible under these rules: {why}\n{subject} holds up to there.");
     }
     format!("{subject} holds{now} in every state of this run.")
 }

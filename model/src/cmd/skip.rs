@@ -1,9 +1,10 @@
 //! What `--only` and `--skip` leave out of a check: properties, and probes that need not be reached.
 
 use model::exit::Failure;
+use model::internal::called;
 use model::scope::Scope;
 use model::system::probes::PROBES;
-use model::system::properties::{PROPERTIES, RECOVERABILITY, place};
+use model::system::properties::PROPERTIES;
 use model_checker::internal::skip_properties;
 
 use super::names::{LIST, unknown};
@@ -19,7 +20,7 @@ pub(crate) struct Skipped {
 impl Skipped {
     /// All that `skip` names, and every property that `only` does not name, unless `only` is empty.
     pub(crate) fn named(only: &[String], skip: &[String]) -> Result<Self, Failure> {
-        let properties = || PROPERTIES.iter().map(|property| property.name);
+        let properties = || PROPERTIES.iter().map(|property| called(property.name));
         let mut skipped = Self { properties: if only.is_empty() { 0 } else { u64::MAX }, probes: Vec::new() };
         for typed in only {
             skipped.properties &=
@@ -67,6 +68,5 @@ fn spaced(name: &str) -> String {
 
 fn bit(property: &str) -> Option<u64> {
     let name = spaced(property);
-    // The verdicts call it so.
-    place(if name == "progress" { RECOVERABILITY } else { &name }).map(|at| 1 << at)
+    PROPERTIES.iter().position(|it| it.name == name || called(it.name) == name).map(|at| 1 << at)
 }

@@ -1,53 +1,63 @@
-//! `model tour`: five bugs in ten minutes, each with a question before its answer.
+//! `model tour`: five bugs and a duel, each with a question before its answer.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead, IsTerminal};
+use std::path::PathBuf;
 
 use clap::Args;
 use model::exit::{Exit, Failure};
-use model::scope::Reductions;
+use model::internal::{stops, tour_page, world_of};
 use model::tell::explore::server::World;
 use model::tell::notation::set_up_slots;
 use model::tell::report::sentence;
-use model::tell::tour::{STOPS, Stop};
+use model::tell::tour::Stop;
 use model::tell::why::{Steps, why};
 use model::tell::words;
+use model::variants;
 
-use super::{print, program, scope_named, variant_described};
+use super::{print, program};
 
 /// The command line of `model tour`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Start at this bug
-    #[arg(default_value_t = 1, value_name = "NUMBER", value_parser = clap::value_parser!(u8).range(1..=5))]
+    /// Start at this stop
+    #[arg(default_value_t = 1, value_name = "NUMBER", value_parser = clap::value_parser!(u8).range(1..=6))]
     from: u8,
+    /// Write the tour as a page that works offline
+    #[arg(long, value_name = "FILE", conflicts_with = "from")]
+    export: Option<PathBuf>,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
-    let first = usize::from(arguments.from) - 1;
+    if let Some(file) = &arguments.export {
+        let page = tour_page().map_err(|what| Failure::new(Exit::Survived, what))?;
+        std::fs::write(file, page)
+            .map_err(|error| Failure::new(Exit::Runtime, format!("{}: {error}", file.display())))?;
+        eprintln!("Wrote {}. Open it in a browser; it needs no network.", file.display());
+        return Ok(Exit::Done);
+    }
+    let (first, count) = (usize::from(arguments.from) - 1, stops().count());
     let mut explained = BTreeSet::new();
-    for (place, stop) in STOPS.iter().enumerate().skip(first) {
-        print(&format!("\n{} of {}: {}\n\n{}\n", place + 1, STOPS.len(), stop.title, wrapped(stop.before)))?;
+    for (place, stop) in stops().enumerate().skip(first) {
+        print(&format!("\n{} of {}: {}\n\n{}\n", place + 1, count, stop.title, wrapped(stop.before)))?;
         tell(stop, &mut explained)?;
-        if place + 1 < STOPS.len() && !enter("Press Enter for the next bug, or q and Enter to quit") {
+        if place + 1 < count && !enter("Press Enter for the next stop, or q and Enter to quit") {
             break;
         }
     }
     let program = program();
-    print(&format!("\nMore than eighty others, and this tour in a browser: {program} explore\n"))?;
+    let bugs = variants::catalog().filter(|variant| variant.falls.is_some()).count();
+    print(&format!("\nAll {bugs} bugs, and this tour in a browser: {program} explore\n"))?;
     Ok(Exit::Done)
 }
 
 /// Prints the run up to the question, the question, the rest of the run, and the answer. `explained` has the notes that
 /// earlier stops printed.
 fn tell(stop: &Stop, explained: &mut BTreeSet<String>) -> Result<(), Failure> {
-    let description = variant_described(stop.variant)?;
-    let scope = scope_named(description.scope)?;
+    let world = world_of(stop).map_err(|what| Failure::new(Exit::Survived, what))?;
     let failure = |error| Failure::new(Exit::Survived, error);
-    let world =
-        World::new(&model::variants::apply(Some(description), &scope), description.variant, Reductions::ON);
     let (run, turn) = (world.run().map_err(failure)?, world.turn().map_err(failure)?);
-    if let Some(note) = set_up_slots(&scope).filter(|note| explained.insert(note.clone())) {
+    if let Some(note) = set_up_slots(&world.system.scope).filter(|note| explained.insert(note.clone())) {
         print(&format!("\n{}\n", wrapped(&note)))?;
     }
     if turn > 0 {
@@ -55,9 +65,12 @@ fn tell(stop: &Stop, explained: &mut BTreeSet<String>) -> Result<(), Failure> {
     }
     print(&format!("\n{}\n\n", wrapped(stop.question)))?;
     enter("Press Enter to see what would happen");
-    let because = sentence(&why(&world.system, description.falls.unwrap_or_default(), &run));
-    let rest = steps(&world, &run, turn..run.len() - 1);
-    print(&format!("{rest}\n{}\n\n{}\n", wrapped(&because), wrapped(stop.answer)))?;
+    print(&steps(&world, &run, turn..run.len() - 1))?;
+    let Some(falls) = variants::find(stop.variant).and_then(|variant| variant.falls) else {
+        return print(&format!("\n{}\n", wrapped(stop.answer)));
+    };
+    let because = sentence(&why(&world.system, falls, &run));
+    print(&format!("\n{}\n\n{}\n", wrapped(&because), wrapped(stop.answer)))?;
     print(&format!("\nTry it yourself: {} explore --variant {}\n\n", program(), stop.variant))
 }
 

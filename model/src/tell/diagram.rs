@@ -17,7 +17,7 @@ use crate::tell::act::Act;
 use crate::tell::html::escaped;
 use crate::tell::standing::granted;
 use crate::tell::why::Steps;
-use crate::tell::{violations, words};
+use crate::tell::{changes, violations, words};
 
 const LANE_WIDTH_MAX: usize = 300;
 /// The width of all lanes together. More than three servers get narrower lanes, so that the picture fits a window.
@@ -59,8 +59,10 @@ pub fn titled(system: &System, path: &Steps, id: &str, title: &str) -> String {
     for (row, pair) in path.windows(2).enumerate() {
         let ((before, Some(action)), row) = (&pair[0], row + 1) else { break };
         drawing.label(10, drawing.y(row), FAINT, &row.to_string());
+        let mut losses = words::step(system, before, *action, &pair[1].0);
+        losses.retain(|line| changes::is_loss(line));
         match *action {
-            Action::Tick(_) => drawing.tick(row, &words::action(*action)),
+            Action::Tick(_) => drawing.tick(row, &[vec![words::action(*action)], losses].concat().join("; ")),
             Action::At(server, input) => {
                 let local = system.local(before, server, input);
                 match input {
@@ -68,16 +70,12 @@ pub fn titled(system: &System, path: &Steps, id: &str, title: &str) -> String {
                         let sent = sent_in.get(&(message.0.index)).copied().unwrap_or(row);
                         drawing.arrow((message.from, sent), (server, row), &words::envelope(&message));
                     }
-                    Input::Crash(_) => {
+                    Input::Crash(_) | Input::Wipe | Input::Damage(_) => {
                         drawing.crash(server, row, &words::at_server(&Act::from(*action)));
-                        let was = granted(&before.nodes[usize::from(server.0)]);
-                        if was.is_some() && was != granted(&local.node) {
-                            drawing.label(
-                                drawing.x(server) + 14,
-                                drawing.y(row) + 13,
-                                CRASH,
-                                "its grant is forgotten",
-                            );
+                        if !losses.is_empty() {
+                            let lost =
+                                losses.join("; ").replace(&format!("server {server} forgets"), "forgets");
+                            drawing.label(drawing.x(server) + 14, drawing.y(row) + 13, CRASH, &lost);
                         }
                     }
                     _ => drawing.event(server, row, &words::at_server_in(&system.scope, &Act::from(*action))),
@@ -103,7 +101,10 @@ pub fn titled(system: &System, path: &Steps, id: &str, title: &str) -> String {
         drawing.lasso(system, &last.ghost, &lasso);
     }
     if !broken.is_empty() {
-        let words = format!("broken here: {}", broken.join(", "));
+        let words = format!(
+            "broken here: {}",
+            broken.into_iter().map(violations::called).collect::<Vec<_>>().join(", ")
+        );
         drawing.label(LEFT_MARGIN + 14, drawing.y(drawing.rows) + 16, CRASH, &words);
     }
     drawing.finish(title, &described(system, path))

@@ -8,6 +8,7 @@ use crate::scope::Scope;
 use crate::state::{Node, NodeRef};
 use crate::step::Input;
 use crate::system::liveness::{Cycle, Happened, Lasso, Network, Reason, Stuck};
+use crate::tell::standing::granted;
 use crate::tell::words::{self, the_servers};
 
 /// The most events that are listed of the way in, and of the cycle.
@@ -17,11 +18,13 @@ const EVENTS_MAX: usize = 36;
 pub(super) const UNBOUNDED: &str = "Pending writes complete, and the run goes on without the scope's bounds";
 
 /// A first line that says what goes wrong, and then each part under a heading. The lines of a part are indented.
-/// `harm` says what is wrong at the end of a run that violates safety.
-pub(super) fn told(scope: &Scope, lasso: &Lasso, harm: Option<String>) -> String {
+/// `harm` says what is wrong at the end of a run that violates safety. The steps of such a run go on from the `taken` ones.
+pub(super) fn told(scope: &Scope, lasso: &Lasso, harm: Option<String>, taken: usize) -> String {
     if violates_safety(lasso) {
         let harm = harm.map_or_else(String::new, |harm| format!(": {harm}"));
-        let events = events(scope, &lasso.way_in).join("\n  ");
+        let step =
+            |(number, it): (usize, &Happened)| format!("{number}. at time {}: {}", it.time, event(scope, it));
+        let events = (taken + 1..).zip(&lasso.way_in).map(step).collect::<Vec<_>>().join("\n  ");
         return format!(
             "if the run goes on as below, then {}{harm}.\n{UNBOUNDED}:\n  {events}",
             lasso.reason
@@ -54,7 +57,7 @@ pub(super) fn told(scope: &Scope, lasso: &Lasso, harm: Option<String>) -> String
     }
     if !is_harm {
         let asked = lasso.servers.iter().filter(|node| lasso.asked.contains(node.replica.config().me));
-        part("What the servers wait for", asked.map(|node| waiting(scope, node, &lasso.servers)).collect());
+        part("What the servers wait for", asked.map(|node| waiting(scope, node, lasso)).collect());
     }
     lines.join("\n")
 }
@@ -146,7 +149,7 @@ fn event(scope: &Scope, &Happened { server, input, local, .. }: &Happened) -> St
         _ => words::act_in(scope, &crate::system::Action::At(server, input).into()),
     };
     // Disks keep up in a schedule, so it makes no difference which messages wait for one.
-    let effects = words::effects(&local.effects)
+    let effects = words::effects_of(local)
         .into_iter()
         .map(|effect| effect.replace(" without waiting for its disk", ""))
         // The new requests of a schedule have no session, so that the state machine does not grow.
@@ -154,9 +157,12 @@ fn event(scope: &Scope, &Happened { server, input, local, .. }: &Happened) -> St
     [does].into_iter().chain(effects).collect::<Vec<_>>().join(", ")
 }
 
-/// What one server waits for.
-fn waiting(scope: &Scope, node: &Node, all: &[NodeRef]) -> String {
-    let replica = &node.replica;
+/// What one server waits for. It names no view: views may go on rising after the events that are told.
+fn waiting(scope: &Scope, node: &Node, lasso: &Lasso) -> String {
+    let (replica, all) = (&node.replica, &lasso.servers);
+    let is_healthy_leader = |it: &NodeRef| {
+        matches!(it.replica.role(), Role::Leading(_)) && lasso.asked.contains(it.replica.config().me)
+    };
     let mut waits = match (replica.recovering(), replica.role()) {
         (Some(recovering), _) => vec![of_recovery(node, recovering)],
         _ if replica.repairing().is_some() => {
@@ -167,11 +173,12 @@ fn waiting(scope: &Scope, node: &Node, all: &[NodeRef]) -> String {
         }
         (_, Role::Preparing(preparing)) => vec![of_candidate(node, preparing)],
         (_, Role::Leading(leading)) => of_leader(scope, node, leading),
-        (_, Role::Follower) if all.iter().any(|other| matches!(other.replica.role(), Role::Leading(_))) => {
-            Vec::new()
+        (_, Role::Follower) if all.iter().any(is_healthy_leader) => Vec::new(),
+        (_, Role::Follower) if granted(node).is_some() => {
+            vec![format!("the end of its grant to {}", the_servers(granted(node)))]
         }
         (_, Role::Follower) if replica.epoch().membership.voters.contains(replica.config().me) => {
-            vec![format!("a leader, or a quorum of pre-votes for view {}", replica.next_view())]
+            vec!["a leader, or a quorum of pre-votes".into()]
         }
         (_, Role::Follower) => vec!["a leader; it knows of no vote of its own".into()],
     };
@@ -209,11 +216,7 @@ fn of_recovery(node: &Node, recovering: &Recovering) -> String {
 
 fn of_candidate(node: &Node, preparing: &Preparing<u8>) -> String {
     let silent = voters_but(node, preparing.promises.keys().copied());
-    format!(
-        "a quorum of promises for view {} (none has come from {})",
-        preparing.view,
-        the_servers(silent.iter())
-    )
+    format!("a quorum of promises for its view (none has come from {})", the_servers(silent.iter()))
 }
 
 fn of_leader(scope: &Scope, node: &Node, leading: &Leading<u8>) -> Vec<String> {
@@ -231,7 +234,7 @@ fn of_leader(scope: &Scope, node: &Node, leading: &Leading<u8>) -> Vec<String> {
         }
         None => (!leading.pending.is_empty()).then(|| "room in its window".into()),
     };
-    let lease = (scope.lease.is_some() && !node.holder).then(|| format!("a lease of view {}", leading.view));
+    let lease = (scope.lease.is_some() && !node.holder).then(|| "a lease".into());
     let read = (!leading.reads.is_empty()).then(|| "the moment to serve a read".into());
     [slot, lease, read].into_iter().flatten().collect()
 }

@@ -1,6 +1,6 @@
 //! Explains what a reader needs to follow a run: how the scope begins, and the notation of its messages.
 
-use spec::{ServerId, View};
+use spec::{ServerId, Span, View};
 
 use crate::scope::Scope;
 use crate::system::System;
@@ -10,14 +10,21 @@ use crate::tell::words::new_members;
 
 /// The key that is printed with a run. It explains only what occurs in `text`, the run in words.
 pub fn key(scope: &Scope, text: &str) -> Vec<String> {
-    let mut notes = setting(scope);
+    let mut notes = setting_of(scope, |mark| text.contains(mark));
     if !scope.begun {
         notes.push("At the start nobody leads, and no message is in flight.".into());
     }
-    if !scope.own_late && text.contains("stands for leader") {
+    if !scope.own_late && ["stands for leader", "Propose(", "Renew("].iter().any(|mark| text.contains(mark)) {
         notes.push(
-            "A server's own promise, vote and grant count too, mostly in the step that asks for them.".into(),
+            "A server's own promise, vote and grant count too; its messages to itself are mostly left out."
+                .into(),
         );
+    }
+    if let Some(clocks) = scope.lease.filter(|_| text.contains("time passes")) {
+        notes.push(format!(
+            "When time passes, a fast clock advances by {} units and the others by {}. A lease lasts {} units, and a grant {}.",
+            clocks.fast, clocks.slow, clocks.lease_term, clocks.grant_term
+        ));
     }
     let releases =
         |server| text.contains(&format!("Release({})", View::new(u64::from(server), ServerId(server))));
@@ -29,9 +36,18 @@ pub fn key(scope: &Scope, text: &str) -> Vec<String> {
     notes
 }
 
-/// A system's scope as its runs start: wrong handlers may have prevented the election that comes before them.
+/// A system's scope as its runs start. Wrong handlers may have prevented the election that comes before them, and a variant may have
+/// other terms.
 pub(crate) fn as_started(system: &System) -> Scope {
-    Scope { begun: system.initial_state().nodes[0].elections > 0, ..system.scope.clone() }
+    let first = system.initial_state().nodes[0];
+    let (mut scope, config) = (system.scope.clone(), first.replica.config());
+    scope.begun = first.elections > 0;
+    if let Some(clocks) = &mut scope.lease {
+        let units = |term: Span| term.0.try_into().ok();
+        clocks.lease_term = units(config.lease_term).unwrap_or(clocks.lease_term);
+        clocks.grant_term = units(config.grant_term).unwrap_or(clocks.grant_term);
+    }
+    scope
 }
 
 /// Like [`key`], as a paragraph for the terminal.
@@ -42,17 +58,23 @@ pub fn printed(scope: &Scope, text: &str) -> String {
 
 /// What holds in every run of a scope and cannot be seen from its steps.
 pub fn setting(scope: &Scope) -> Vec<String> {
+    setting_of(scope, |_| true)
+}
+
+/// Like [`setting`], with only those notes on changes of members whose mark `occurs` in the run.
+fn setting_of(scope: &Scope, occurs: impl Fn(&str) -> bool) -> Vec<String> {
     let mut notes = vec![VIEWS.to_string()];
+    notes.extend(quorums(scope));
     notes.extend(set_up_slots(scope));
     if scope.begun {
         notes.push("Server 0 is elected in view 1.0 before the run begins.".into());
     }
-    for (number, _) in scope.changes() {
+    for (number, _) in scope.changes().filter(|(number, _)| occurs(&format!("change {number}"))) {
         notes.extend(
             new_members(scope, number).map(|members| format!("The value 'change {number}' makes {members}.")),
         );
     }
-    if scope.changes().next().is_some() {
+    if scope.changes().next().is_some() && (0..10).any(|digit| occurs(&format!("/{digit}"))) {
         notes.push(
             "View 3/1.0 is view 1.0 of the epoch that began with the membership change in slot 3.".into(),
         );
@@ -61,11 +83,22 @@ pub fn setting(scope: &Scope) -> Vec<String> {
     notes
 }
 
+/// The quorums, unless they are the majorities of three servers, or change.
+fn quorums(scope: &Scope) -> Option<String> {
+    let (servers, majority) = (scope.servers, scope.servers / 2 + 1);
+    let (promises, votes) = scope.quorums.unwrap_or((majority, majority));
+    ((servers, promises, votes) != (3, 2, 2) && scope.changes().next().is_none()).then(|| {
+        format!("There are {servers} servers. It should take {promises} of them to elect a leader, and {votes} to choose a value or grant a lease.")
+    })
+}
+
 /// Which properties are skipped, if any are. It names the shorter list.
 pub(super) fn unchecked(scope: &Scope) -> Option<String> {
     let skipped = violations::skipped(scope);
     let checked: Vec<_> =
         PROPERTIES.iter().map(|property| property.name).filter(|name| !skipped.contains(name)).collect();
+    let [skipped, checked] =
+        [skipped, checked].map(|names| names.into_iter().map(violations::called).collect::<Vec<_>>());
     match skipped.len() {
         0 => None,
         count if count > checked.len() && !checked.is_empty() => {

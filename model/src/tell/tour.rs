@@ -1,4 +1,9 @@
-//! Five bugs in ten minutes: each begins with a question, then shows the run that a wrong answer leads to.
+//! The tour: five bugs and a duel. Each stop begins with a question, and then shows the run that answers it.
+
+use crate::scope::Scope;
+
+/// The name of this build's rules, where a variant's name could stand.
+pub(super) const CORRECT: &str = "correct";
 
 /// A bug of the tour.
 pub struct Stop {
@@ -13,7 +18,7 @@ pub struct Stop {
     pub answer: &'static str,
 }
 
-/// The tour, in its order.
+/// The bugs of the tour, in their order.
 pub const STOPS: &[Stop] = &[
     Stop {
         variant: "thesis-quorum-half",
@@ -33,8 +38,8 @@ pub const STOPS: &[Stop] = &[
             votes chooses it for good. When a leader fails, the next one must learn what it may have done. So a Promise tells what \
             its sender has voted for: [3=a voted in 1.0] is a vote for a in slot 3, cast in view 1.0. Server 2 now wants to lead in view 3.2, has voted for b \
             itself, in view 2.1, and is about to hear of a.",
-        question: "May server 2 propose the value of the older view?",
-        answer: "No. The value of the higher view may already be chosen, even if only one of its voters has \
+        question: "Which value must server 2 propose, a or b?",
+        answer: "It must propose b. The value of the higher view may already be chosen, even if only one of its voters has \
                  answered. The older value cannot have been chosen, or the leader of the higher view would \
                  have learnt of it and proposed it again. So the highest view wins.",
     },
@@ -43,8 +48,8 @@ pub const STOPS: &[Stop] = &[
         title: "may it vote again?",
         before: "A server keeps its promises and votes on disk, so that they survive a crash. But server 0 \
                  comes back with an empty disk, as if it were new. Server 2 asks for its promise.",
-        question: "May server 0 take part at once?",
-        answer: "No. Its vote was part of a majority that chose a value. It has forgotten that vote, so it \
+        question: "Must server 0 wait before it takes part?",
+        answer: "Yes. Its vote was part of a majority that chose a value. It has forgotten that vote, so it \
                  helps to choose a different value for the same slot. It must first ask every other server \
                  what it may have promised and voted for.",
     },
@@ -69,3 +74,56 @@ pub const STOPS: &[Stop] = &[
                  first hear from a majority that its view is still current.",
     },
 ];
+
+/// Every stop, in its order.
+pub(super) fn stops() -> impl Iterator<Item = &'static Stop> {
+    STOPS.iter().chain([&DUEL])
+}
+
+/// The last stop. It has no bug, and so no variant.
+const DUEL: Stop = Stop {
+    variant: CORRECT,
+    title: "duelling leaders",
+    before: "No rule is broken here, and no server fails. Server 0 leads, and has proposed a. Server 1 has missed it, and stands for a higher view. \
+        Server 2 promises that view just before the proposal arrives, and so must reject the proposal. So server 0 stands again, for a view that is higher still.",
+    question: "Can the two leaders keep each other from choosing anything, for ever?",
+    answer: "Yes, if the timing stays this bad. Agreement is never at risk, but no deterministic protocol can also promise a decision under every \
+        timing (Fischer, Lynch and Paterson). So servers wait a random time before they stand, and first ask whether others miss the leader too. \
+        A server that has granted a lease helps no rival at all.",
+};
+
+/// How each step of the duel begins.
+pub(super) const DUEL_STEPS: &[&str] = &[
+    "a client submits a at server 0",
+    "server 1 stands",
+    "server 2 receives Prepare(2.1",
+    "server 2 receives Propose(1.0",
+    "server 0 receives Reject(1.0",
+    "server 1 receives Promise(2.1",
+    "a client submits b at server 1",
+    "server 0 stands",
+    "server 2 receives Prepare(3.0",
+    "server 2 receives Propose(2.1",
+    "server 1 receives Reject(2.1",
+    "server 0 receives Promise(3.0",
+    "server 1 stands",
+    "server 2 receives Prepare(4.1",
+    "server 2 receives Propose(3.0",
+];
+
+/// How many steps of the duel come before its question.
+pub(super) const DUEL_TURN: usize = 5;
+
+/// The scope of the duel.
+pub(super) fn duel_scope() -> Scope {
+    Scope {
+        name: "duelling-leaders",
+        purpose: "two servers take the leadership from each other",
+        slots: 1,
+        views: 4,
+        views_each: 2,
+        candidates: Some(2),
+        begun: true,
+        ..Scope::custom()
+    }
+}

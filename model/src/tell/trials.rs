@@ -16,6 +16,7 @@ use crate::system::properties::REFINEMENT;
 use crate::system::refinement::Refused;
 use crate::tell::refusal::mistake;
 use crate::tell::report::{fitted, grouped};
+use crate::tell::violations::called;
 use crate::variants::{self, Description};
 
 /// The result for one variant.
@@ -218,10 +219,10 @@ pub fn details(trials: &[Trial]) -> String {
 
 fn verdict(trial: &Trial) -> &'static str {
     match (trial.exit(), trial.fell(), trial.description.falls) {
-        (Exit::Done, Some(verdict), _) => verdict.name,
+        (Exit::Done, Some(verdict), _) => called(verdict.name),
         (Exit::Done, None, _) => "nothing, as it should",
         (Exit::Incomplete, ..) => "INCOMPLETE",
-        (_, Some(verdict), _) => verdict.name,
+        (_, Some(verdict), _) => called(verdict.name),
         (_, None, _) => "NOTHING: IT SURVIVED",
     }
 }
@@ -241,6 +242,7 @@ pub fn conclusion(trials: &[Trial], program: &str) -> String {
                 );
             }
             (_, Some(falls), _) => {
+                let falls = called(falls);
                 text +=
                     &format!("{name} ({deviation}) SURVIVED: '{falls}' holds in every state of its scope.\n");
             }

@@ -41,3 +41,8 @@ pub(super) fn skip<'a>(scope: &mut Scope, names: impl IntoIterator<Item = &'a st
     let all = names.into_iter().chain(skipped(scope)).filter_map(place);
     model_checker::internal::skip_properties(scope, all.fold(0, |bits, at| bits | 1 << at));
 }
+
+/// A property's name in what people read. Files and JSON have the released name of progress, [`RECOVERABILITY`].
+pub fn called(property: &str) -> &str {
+    if property == RECOVERABILITY { "progress" } else { property }
+}

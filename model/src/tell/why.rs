@@ -11,7 +11,7 @@ use crate::search::Counterexample;
 use crate::state::{Broken, Choice, Node, State, letter, members};
 use crate::step::{Event, Input, Local, durability};
 use crate::system::liveness::{Happened, Lasso, Reason};
-use crate::system::properties::{ANSWERS, BATCHES, NO_PANIC, place};
+use crate::system::properties::{ANSWERS, BATCHES, NO_PANIC, RECOVERABILITY, place};
 use crate::system::{Action, System};
 use crate::tell::words::{self, the_servers};
 use crate::tell::{lasso, refusal, violations};
@@ -23,7 +23,7 @@ pub type Steps = [(State, Option<Action>)];
 pub fn why(system: &System, property: &str, run: &Steps) -> String {
     let Some((last, _)) = run.last() else { return String::new() };
     let known = match property {
-        _ if violations::is_ahead(system, property, last) => run_ahead(system, last),
+        _ if violations::is_ahead(system, property, last) => run_ahead(system, run),
         "agreement" => two_chosen(system, run),
         "validity" => nobody_submitted(system, run),
         "one value per view" => proposed_twice(system, run),
@@ -42,10 +42,10 @@ pub fn why(system: &System, property: &str, run: &Steps) -> String {
         BATCHES => unequal_batch(system, last),
         "checkpoints" => lost_by_checkpoint(system, last),
         "refinement" => refused(system, run),
-        "recoverability" => run_ahead(system, last),
+        RECOVERABILITY => run_ahead(system, run),
         _ => None,
     };
-    known.unwrap_or_else(|| format!("'{property}' does not hold after the last step"))
+    known.unwrap_or_else(|| format!("'{}' does not hold after the last step", violations::called(property)))
 }
 
 /// Like `why`, for a counterexample.
@@ -53,10 +53,11 @@ pub fn reason(found: &Counterexample) -> String {
     why(&found.system, found.property, &found.path)
 }
 
-/// How the check of progress goes on from a state, and fails.
-fn run_ahead(system: &System, state: &State) -> Option<String> {
+/// How the check of progress goes on from the end of a run, and fails.
+fn run_ahead(system: &System, run: &Steps) -> Option<String> {
+    let (state, _) = run.last()?;
     let found = system.lasso(state)?;
-    Some(lasso::told(&system.scope, &found, harm(state, &found)))
+    Some(lasso::told(&system.scope, &found, harm(state, &found), run.len() - 1))
 }
 
 /// What is wrong after the last event of a run that violates safety, and that began in `state`.
@@ -164,6 +165,11 @@ fn lost_by_checkpoint(system: &System, state: &State) -> Option<String> {
 fn unequal_batch(system: &System, state: &State) -> Option<String> {
     let (node, inputs) = internal::unequal_batch(system, state)?;
     let server = node.replica.config().me;
+    if let [Input::Read] = inputs {
+        return Some(format!(
+            "the read window of server {server} (spec/src/extensions/read_window.rs) now lets other threads read at another time, or as of another slot, than its handlers would serve a read"
+        ));
+    }
     let steps: Vec<_> = inputs.iter().map(|&input| words::action(Action::At(server, input))).collect();
     Some(format!(
         "server {server} would now act otherwise on these inputs in one batch (spec/src/extensions/batch.rs) than on one after the other: {}",
@@ -409,7 +415,7 @@ fn stale_read(system: &System, run: &Steps) -> Option<String> {
     if let Some(node) = stale {
         return Some(format!("{}, but a client has seen slot {visible} already", would_read(state, node)));
     }
-    steps(system, run).rev().find_map(|(number, before, server, local)| {
+    let served = steps(system, run).rev().find_map(|(number, before, server, local)| {
         // A read that is served at once began in this very step.
         let must_see = |read| *before.ghost.waiting_reads.get(&(server, read)).unwrap_or(&before.ghost.visible);
         let mut reads = local.served().map(|(read, served)| (served, must_see(read)));
@@ -417,7 +423,8 @@ fn stale_read(system: &System, run: &Steps) -> Option<String> {
         Some(format!(
                 "in step {number} server {server} served a read with slots up to {served} applied, but before it began a client had seen slot {must_see}"
             ))
-    })
+    });
+    served.or_else(|| lagging_reader(state))
 }
 
 fn unanswered(system: &System, run: &Steps) -> Option<String> {

@@ -11,6 +11,7 @@ use model::system::properties::STABLE_LEADER;
 use model_checker::internal::sampled::Kind;
 use serde_json::Value;
 
+use super::summary;
 use crate::cmd::decisions::Verdicts;
 use crate::cmd::save::Place;
 use crate::cmd::simulate::{self, Sampled};
@@ -82,7 +83,15 @@ impl<'a> Beside<'a> {
         failed.chain(self.decisions.iter().map(Verdicts::failures)).collect()
     }
 
-    /// The lines of the verdict, if all has passed.
+    /// The line of the short verdict, if all has passed.
+    pub(super) fn brief(&self) -> String {
+        if self.sampled.is_empty() {
+            return String::new();
+        }
+        summary::line("Sampled", "random runs of larger clusters show no violation, but prove nothing.")
+    }
+
+    /// The lines of the long verdict, if all has passed.
     pub(super) fn summary(&self) -> String {
         let runs = self
             .sampled

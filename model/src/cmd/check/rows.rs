@@ -13,8 +13,8 @@ use super::reference::{self, Agreed};
 use crate::cmd::progress::columns;
 
 /// The two words of the table that a newcomer cannot know.
-const KEY: &str = "A scope is a small cluster with bounds, such as 3 servers, 2 views and 2 slots.\n\
-                   Every state that it can reach is checked, many at a time as one state set.\n\n";
+const KEY: &str = "A scope is a small cluster with bounds, such as 3 servers, 2 views (ballots)\n\
+                   and 2 slots of the log. The check visits all its states, in sets of many.\n\n";
 
 const STATERIGHTS_SHARE: &str =
     "  stateright supplied the queue and the paths; we formed and judged the sets.\n";
@@ -169,9 +169,7 @@ impl Group {
                         "stateright's checker exhausted {some} of these scopes, and our own search the rest"
                     ),
                 };
-                let share = if self.by_stateright > 0 { STATERIGHTS_SHARE } else { "" };
-                let verdict =
-                    format!("  {who}:\n  agreement and lease exclusivity hold in every state.\n{share}");
+                let verdict = format!("  {who}:\n  agreement and lease exclusivity hold in every state.\n");
                 row + if is_central && passed == scopes && !self.skips_claim { &verdict } else { &lines }
             }
         }

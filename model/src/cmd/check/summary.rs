@@ -1,61 +1,102 @@
-//! The verdicts below the table of topics, and what a check of generated scopes has left uncovered.
+//! The verdict below the table of topics, and what a check of generated scopes has left uncovered.
 
+use model::internal::called;
+use model::scope::Scope;
 use model::scope::generated::{self, Coverage};
 use model::search::Outcome;
-use model::system::liveness::RecoveryTimes;
 use model::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT};
-use model::tell::report::{self, grouped};
+use model::tell::report::{self, grouped, sentence};
 use model_checker::internal::{AT_STAKE, is_skipped};
 
-const NOT_CHECKED: &str = "not checked, as you asked";
+/// The verdict of a check of the table that has found no violation: the answer, and then how far it reaches. stateright's checker has
+/// explored `by_stateright` of the scopes.
+pub(super) fn verdict(outcomes: &[Outcome], by_stateright: usize) -> String {
+    let is_asked = |property: &&str| outcomes.iter().all(|outcome| !is_skipped(&outcome.scope, property));
+    let (asked, unasked): (Vec<_>, Vec<_>) =
+        PROPERTIES.iter().map(|property| property.name).partition(is_asked);
+    let (central, others): (Vec<_>, Vec<_>) =
+        asked.into_iter().partition(|name| AT_STAKE.iter().any(|stake| stake.1 == *name));
+    let mut more = further(&others, outcomes);
+    let (first, is_one) = match central.len() {
+        0 => (std::mem::take(&mut more).join(", and "), others.len() == 1),
+        count => (central.join(" and "), count == 1),
+    };
+    let (scopes, verb) = (grouped(outcomes.len()), if is_one { "holds" } else { "hold" });
+    let mut text = format!("\n{}\n", sentence(&format!("{first} {verb} in every state of {scopes} scopes")));
+    text += &line("Bounds", &bounds(&central, outcomes));
+    if !more.is_empty() {
+        text += &line("Also hold", &format!("{}.", more.join("; ")));
+    }
+    let search = match by_stateright {
+        0 => "our own, in all scopes.".into(),
+        all if all == outcomes.len() => {
+            "stateright's checker, over sets of states that our code forms.".into()
+        }
+        some => format!(
+            "stateright's checker in {some} central scopes, over sets of states that our code forms; our own search in the rest."
+        ),
+    };
+    text += &line("Search", &search);
+    text + &match unasked.len() {
+        0 => String::new(),
+        1..=3 => line(
+            "Skipped",
+            &format!("{}, as you asked.", unasked.into_iter().map(called).collect::<Vec<_>>().join(", ")),
+        ),
+        many => line("Skipped", &format!("{many} properties, as you asked.")),
+    }
+}
 
-/// The verdicts of a check of the table that has found no violation, in lines of 80 columns.
-pub(super) fn verdicts(outcomes: &[Outcome], worst: &RecoveryTimes) -> String {
-    let is_asked = |property: &str| outcomes.iter().all(|outcome| !is_skipped(&outcome.scope, property));
-    let checked = || outcomes.iter().filter(|outcome| outcome.tests(RECOVERABILITY));
-    let progress = format!(
-        "from every state of {} scopes, one run with working timers finishes\n            \
-         the work; in {} also while one server or link stays down. The\n            \
-         slowest took {:.1} election timeouts, with no latency or back-off",
-        grouped(checked().count()),
-        grouped(checked().filter(|outcome| outcome.scope.survives_a_fault()).count()),
-        worst.by_fault().filter_map(|(_, time)| time).fold(0.0, f64::max),
-    );
-    let refinement =
-        "every step in the scopes follows the abstract protocol that\n            spec/PROOF.md proves safe";
+/// The properties beside the central two.
+fn further(asked: &[&str], outcomes: &[Outcome]) -> Vec<String> {
+    let safety: Vec<_> =
+        asked.iter().copied().filter(|name| ![RECOVERABILITY, REFINEMENT].contains(name)).collect();
+    let with_progress = grouped(outcomes.iter().filter(|outcome| outcome.tests(RECOVERABILITY)).count());
+    let safety = match safety.len() {
+        0 => None,
+        1 | 2 => Some(safety.join(" and ")),
+        many => Some(format!("{many} other safety properties")),
+    };
+    let refinement = asked.contains(&REFINEMENT).then(|| "refinement of the proved protocol".into());
+    let progress = asked
+        .contains(&RECOVERABILITY)
+        .then(|| format!("progress (a healthy quorum can finish its work) in {with_progress} scopes"));
+    [safety, refinement, progress].into_iter().flatten().collect()
+}
+
+/// How small the scopes are, and in how many of them each of these central properties was at stake.
+fn bounds(central: &[&str], outcomes: &[Outcome]) -> String {
+    let most = |bound: fn(&Scope) -> u8| outcomes.iter().map(|it| bound(&it.scope)).max().unwrap_or(0);
+    let stakes =
+        AT_STAKE.into_iter().zip(["values", "leases"]).filter(|(stake, _)| central.contains(&stake.1)).map(
+            |(stake, rivals)| {
+                let count =
+                    outcomes.iter().filter(|it| it.exercised.contains(&stake) && it.tests(stake.1)).count();
+                format!("for {rivals} in {}", grouped(count))
+            },
+        );
+    let stakes = stakes.collect::<Vec<_>>().join(" and ");
     format!(
-        "\nSafety:     {}.\nProgress:   {}.\nRefinement: {}.\n",
-        safety(is_asked, outcomes),
-        if is_asked(RECOVERABILITY) { &progress } else { NOT_CHECKED },
-        if is_asked(REFINEMENT) { refinement } else { NOT_CHECKED },
+        "scopes are small, with at most {} servers, {} views and {} slots.{}",
+        most(|it| it.servers),
+        most(|it| it.views),
+        most(|it| it.slots),
+        if stakes.is_empty() { stakes } else { format!(" Leaders can compete {stakes} of them.") }
     )
 }
 
-/// Counts the properties that were checked, and says of each central one in how many scopes it was at stake.
-fn safety(is_asked: impl Fn(&str) -> bool, outcomes: &[Outcome]) -> String {
-    let all = PROPERTIES.iter().map(|property| property.name);
-    let (asked, unasked): (Vec<_>, Vec<_>) =
-        all.filter(|name| ![RECOVERABILITY, REFINEMENT].contains(name)).partition(|name| is_asked(name));
-    let subject = match asked[..] {
-        [] => return NOT_CHECKED.into(),
-        [_] | [_, _] => asked.join(" or "),
-        _ => format!("any of {} properties", asked.len()),
-    };
-    let mut stakes = String::new();
-    for (stake, place) in
-        AT_STAKE.into_iter().zip(["two values compete for a slot", "two servers get a lease"])
-    {
-        let count = outcomes.iter().filter(|it| it.exercised.contains(&stake) && it.tests(stake.1)).count();
-        if is_asked(stake.1) {
-            stakes += &format!(";\n            {} could fail in {}, where {place}", stake.1, grouped(count));
+/// A labelled line of the verdict, wrapped to 80 columns.
+pub(super) fn line(label: &str, text: &str) -> String {
+    const INDENT: usize = 12;
+    const WIDTH: usize = 80;
+    let mut lines = vec![format!("{:1$}", format!("{label}:"), INDENT - 1)];
+    for word in text.split(' ') {
+        if lines.last().is_some_and(|last| last.len() + 1 + word.len() > WIDTH) {
+            lines.push(" ".repeat(INDENT - 1));
         }
+        lines.last_mut().expect("there is one").extend([" ", word]);
     }
-    let rest = match unasked.len() {
-        0 => String::new(),
-        1..=3 => format!(".\n            Not checked, as you asked: {}", unasked.join(", ")),
-        many => format!(".\n            {many} other properties were {NOT_CHECKED}"),
-    };
-    format!("no state of the {} scopes violates {subject}{stakes}{rest}", grouped(outcomes.len()))
+    lines.join("\n") + "\n"
 }
 
 /// A line for each probe that no scope had to reach.

@@ -258,12 +258,7 @@ fn switches(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
             limits.timers,
             "unless the timers fire: add timers = true to the limits",
         ),
-        needs(
-            "limits.load",
-            limits.load,
-            scope.recovery,
-            "unless recoverability is checked: add recovery = true",
-        ),
+        needs("limits.load", limits.load, scope.recovery, "unless progress is checked: add recovery = true"),
     ]
 }
 
@@ -323,7 +318,7 @@ fn qualifiers(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
             "one_fault",
             scope.one_fault,
             scope.recovery,
-            "unless recoverability is checked: add recovery = true",
+            "unless progress is checked: add recovery = true",
         ),
         needs(
             "one_fault",
@@ -331,12 +326,7 @@ fn qualifiers(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
             allowed.changes || allowed.phase1.max(allowed.phase2) < allowed.founders,
             "where a quorum needs every founder: add servers, or make the quorums smaller",
         ),
-        needs(
-            "patient",
-            scope.patient,
-            scope.recovery,
-            "unless recoverability is checked: add recovery = true",
-        ),
+        needs("patient", scope.patient, scope.recovery, "unless progress is checked: add recovery = true"),
         (
             candidates > scope.servers,
             format!("candidates = {candidates} exceeds the number of servers: lower it to {}", scope.servers),

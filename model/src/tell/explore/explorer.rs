@@ -142,7 +142,7 @@ impl Behind {
         view["recent_path"] = match outcome.and_then(|outcome| outcome.incomplete) {
             Some(reason) => format!("Not complete: {reason}").into(),
             None if started.is_completed() => "Searching …".into(),
-            None => "Not started: click Run to completion".into(),
+            None => "No search yet: click Run to completion".into(),
         };
         if let Some(outcome) = outcome {
             view["state_count"] = outcome.transitions.into();
@@ -154,7 +154,8 @@ impl Behind {
         }
 
         let mut listed = self.opened.clone();
-        let is_new = |listed: &[Value], name: &str| listed.iter().all(|known| known[1] != name);
+        let is_new =
+            |listed: &[Value], name: &str| listed.iter().all(|known| known[1] != violations::called(name));
         for found in outcome.iter().flat_map(|it| &it.verdicts).filter_map(|it| it.counterexample.as_ref()) {
             if is_new(&listed, found.property) {
                 listed.extend(properties(&[found.property], &path(&found.system, &found.path)));
@@ -172,7 +173,9 @@ impl Behind {
             let open: Vec<_> = tested
                 .filter(|property| is_new(&listed, property.name) && has_verdict(property.name))
                 .collect();
-            listed.extend(open.into_iter().map(|property| json!(["Always", property.name, null])));
+            listed.extend(
+                open.into_iter().map(|property| json!(["Always", violations::called(property.name), null])),
+            );
         }
         view["properties"] = listed.into();
         view
@@ -257,7 +260,7 @@ fn checked_steps(judge: &System, path: &str, mut steps: Value) -> Value {
 
 /// Broken properties in the page's format, with the path to a violating state.
 fn properties(broken: &[&str], path: &str) -> Vec<Value> {
-    broken.iter().map(|name| json!(["Always", name, path])).collect()
+    broken.iter().map(|name| json!(["Always", violations::called(name), path])).collect()
 }
 
 /// A state's diagram, below what it breaks and the key to the notation. The long account of a failure of progress comes last.
@@ -272,13 +275,13 @@ fn explained(system: &System, broken: &[&str], run: &Steps, svg: &str) -> String
         let (first, rest) = why.split_once('\n').unwrap_or((&why, ""));
         let is_ahead = run.last().is_some_and(|(last, _)| violations::is_ahead(system, name, last));
         let place = if is_ahead { "in a run from this state" } else { "in this state" };
-        above += &paragraph(&format!("⚠️ Broken {place}: <b>{name}</b>. {first}"));
+        above += &paragraph(&format!("⚠️ Broken {place}: <b>{}</b>. {first}", violations::called(name)));
         below += &paragraph(rest);
     }
     let scope = notation::as_started(system);
     let notes = [format!("Bounds: {}.", scope.bounds())].into_iter().chain(notation::key(&scope, svg));
     let key: String = notes.map(|note| format!("<li>{}</li>", escaped(&note))).collect();
     format!(
-        "{above}<details open class='told'><summary>How the run starts, and how to read it</summary><ul>{key}</ul></details>{svg}{below}"
+        "{above}<details class='told'><summary>How the run starts, and how to read it</summary><ul>{key}</ul></details>{svg}{below}"
     )
 }

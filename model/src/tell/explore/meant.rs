@@ -62,8 +62,8 @@ fn otherwise(
     server: ServerId,
 ) -> Option<Vec<String>> {
     let (here, meant) = (system.local(before, server, input), meant.local(state, server, meant_input));
-    let does = words::effects(&meant.effects);
-    (words::effects(&here.effects) != does).then_some(does)
+    let does = words::effects_of(meant);
+    (words::effects_of(here) != does).then_some(does)
 }
 
 /// A rule's doc comment from `rules.rs`, as plain text, followed by the invariants that it cites.

@@ -9,10 +9,12 @@ const make = (name, properties, ...inside) => {
   return made;
 };
 const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+const called = (property) => data.called[property] ?? property;
 const count = (number, what) => `${number.toLocaleString("en")} ${what}${number === 1 ? "" : "s"}`;
 
-// What the server answers; in a page that was exported, the table that it has within.
-const ask = data.table ? world(data.table).ask : async (what, { variant, scope, steps, at }, more = "") => {
+// What the server answers; in a page that was exported, the table or the runs that it has within.
+const offline = Boolean(data.table ?? data.recorded);
+const ask = data.table ? world(data.table).ask : data.recorded ? recorded(data.recorded) : async (what, { variant, scope, steps, at }, more = "") => {
   const answer = await fetch(`/${what}?variant=${variant}&scope=${scope}&run=${steps.join(".")}&at=${at}${more}`);
   const told = await answer.json();
   if (!answer.ok) throw new Error(told.error);
@@ -23,7 +25,7 @@ const ask = data.table ? world(data.table).ask : async (what, { variant, scope, 
 let here, place, asked = 0, afterwards = null;
 const numbers = (run) => (run ?? "").split(".").filter((step) => step);
 const read = () => {
-  const [, variant, scope, run, at, tour] = location.hash.split("/");
+  const [, variant, scope, run, at, tour] = (data.recorded && location.hash.length <= 2 ? stopAt(0) : location.hash).split("/");
   const steps = numbers(run);
   return {
     variant: variant || data.first.variant, scope: scope ?? (variant ? "" : data.first.scope), tour: tour === "tour",
@@ -81,7 +83,7 @@ const judge = (broken, otherwise) => {
       return make("details", { open: !heading.startsWith("The way in") }, make("summary", {}, heading.replace(/:$/, "")),
         make("ul", {}, ...lines.map((line) => make("li", {}, line.trim()))));
     };
-    return make("div", {}, make("p", {}, make("strong", {}, `Broken ${ahead ? "in a run from here" : "here"}: ${name}. `), first, " ", make("span", { className: "faint" }, `What must hold: ${says}`)),
+    return make("div", {}, make("p", {}, make("strong", {}, `Broken ${ahead ? "in a run from here" : "here"}: ${called(name)}. `), first, " ", make("span", { className: "faint" }, `What must hold: ${says}`)),
       ...parts.map(part));
   };
   element("verdict").className = seen.length ? "broken" : "";
@@ -103,12 +105,13 @@ const render = () => {
   element("where").textContent = asks ? `${count(place.at, "step")} so far` : `${place.at} of ${count(steps.length, "step")}`;
   element("back").disabled = place.at === 0;
   element("forward").disabled = place.at === place.steps.length;
-  element("about").hidden = element("questions").hidden = asks;
+  element("about").hidden = asks;
+  element("questions").hidden = asks || Boolean(data.recorded && !about.story);
   element("steps").replaceChildren(row({ words: "the beginning", more: [] }, 0), ...steps.map((step, at) => row(step, at + 1)));
   draw();
   element("servers").replaceChildren(...place.servers.map(card), ...clocks());
   const chosen = element("property").value;
-  element("property").replaceChildren(...about.properties.map(({ name, property }) => make("option", { value: property }, name)));
+  element("property").replaceChildren(...about.properties.map(({ name, property }) => make("option", { value: property }, called(name))));
   const wanted = about.properties.find(({ name, property }) => String(property) === chosen) ?? about.properties.find(({ name }) => name === about.falls);
   if (wanted) element("property").value = wanted.property;
   element("setting").textContent = about.setting.join(" ");
@@ -122,13 +125,16 @@ const guide = () => {
   element("tour").hidden = stop < 0;
   if (stop < 0) return false;
   const { title, before, question, answer } = data.tour[stop], asks = place.at < place.steps.length, next = data.tour[stop + 1];
-  const on = next ? make("button", { onclick: () => tour(stop + 1) }, `Next: ${next.title} →`) : make("button", { onclick: () => element("choose").click() }, "That was the tour. Choose another bug");
+  const on = next ? make("button", { onclick: () => tour(stop + 1) }, `Next: ${next.title} →`)
+    : offline ? make("p", { className: "faint" }, "That was the tour. For the other bugs, and to take steps of your own, run ", make("code", {}, "cargo run -p model -- explore"), ".")
+      : make("button", { onclick: () => element("choose").click() }, "That was the tour. Choose another bug");
   element("tour").replaceChildren(make("p", { className: "faint" }, `Tour, ${stop + 1} of ${data.tour.length}: ${title}`),
     ...(asks ? [make("p", {}, before), make("p", { className: "asked" }, question), make("button", { onclick: () => walk(here.steps.length) }, "Show what would happen")]
       : [make("p", { className: "asked" }, question), make("p", {}, answer), on]));
   return asks;
 };
-const tour = (stop) => { location.hash = `#/${data.tour[stop].variant}////tour`; };
+const stopAt = (stop) => `#/${data.tour[stop].variant}/${data.tour[stop].scope}///tour`;
+const tour = (stop) => { location.hash = stopAt(stop); };
 
 const links = () => {
   const { variant, scope, steps, at } = here;
@@ -136,22 +142,23 @@ const links = () => {
   const path = ["0", ...(known ? steps.slice(0, at) : [])].join("/");
   element("links").textContent = `${capital(place.about.bounds)}.`;
   element("explorer").href = `/stateright?variant=${variant}&scope=${scope}#/steps/${path}`;
-  element("explorer").hidden = Boolean(data.table);
+  element("explorer").hidden = offline;
 };
 
 // Results of a step that the lanes mark.
 const votes = (line) => line.startsWith("writes vote ");
 const chooses = (line) => line.includes(" is chosen in slot ");
 
-// A step of the run. What it chooses is always shown; its other results only at the current step.
-const row = ({ kind, server, words, more, wrong }, at) => {
+// Results that may be the cause of what follows.
+const alarms = (line) => /^server \d+ (forgets |.* run out$)|^the first step outside the proof/.test(line);
+
+// A step of the run. What it chooses or loses, and a new leader, are always shown; its other results only at the current step.
+const row = ({ words, more }, at) => {
   const current = at === place.at;
-  const forgotten = at > 0 && kind === "crash" && place.bars[at - 1].grant[server] != null && place.bars[at].grant[server] !== place.bars[at - 1].grant[server];
+  const shown = more.filter((line) => current || chooses(line) || alarms(line) || line.includes(" is now the leader "));
   const item = make("li", { className: at > place.at ? "ahead" : "" }, make("button", { onclick: () => walk(at) },
     at ? `${at}. ${words}` : capital(words),
-    forgotten ? make("small", { className: "mark" }, "its grant is forgotten") : null,
-    wrong ? make("small", { className: "mark" }, "the first step outside the proof") : null,
-    ...more.filter((line) => current || chooses(line)).map((line) => make("small", { className: chooses(line) ? "chosen" : "" }, line))));
+    ...shown.map((line) => make("small", { className: chooses(line) ? "chosen" : alarms(line) ? "mark" : "" }, line))));
   if (current) item.setAttribute("aria-current", "step");
   return item;
 };
@@ -273,10 +280,10 @@ const compare = async () => {
 
 const menu = () => {
   const wanted = element("filter").value.toLowerCase().split(" ").filter((word) => word);
-  const fits = ({ name, story, source, falls }) => wanted.every((word) => `${name} ${story} ${source} ${falls}`.toLowerCase().includes(word));
+  const fits = ({ name, story, source, falls }) => wanted.every((word) => `${name} ${story} ${source} ${called(falls)}`.toLowerCase().includes(word));
   const item = ({ name, story, source, falls }) => {
     const made = make("a", { href: `#/${name}`, onclick: () => element("menu").close() }, capital(story),
-      make("small", {}, `${name} · ${source} · ${falls ? `breaks: ${falls}` : "harmless"}`));
+      make("small", {}, `${name} · ${source} · ${falls ? `breaks: ${called(falls)}` : "harmless"}`));
     if (name === here?.variant) made.setAttribute("aria-current", "true");
     return made;
   };
@@ -289,7 +296,11 @@ element("back").onclick = () => walk(here.at - 1);
 element("forward").onclick = () => walk(here.at + 1);
 element("find").onclick = find;
 element("meant").onclick = compare;
-element("choices").hidden = Boolean(data.table);
+element("choices").hidden = offline;
+if (data.recorded) {
+  element("ask-way").hidden = true;
+  element("servers-heading").textContent = "The servers now";
+}
 element("begin").onclick = () => tour(0);
 element("choose").onclick = () => { menu(); element("menu").showModal(); };
 element("filter").oninput = menu;

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use crate::tell::tour::{STOPS, Stop};
+use crate::system::properties::RECOVERABILITY;
+use crate::tell::tour::{self, CORRECT, Stop};
+use crate::tell::violations::called;
 use crate::variants::{self, Description};
 
 const PAGE: &str = include_str!("page.html");
@@ -12,10 +14,12 @@ const STYLE: &str = include_str!("page.css");
 const SCRIPT: &str = include_str!("page.js");
 /// The script that stands in for the server in exported pages.
 const WORLD: &str = include_str!("world.js");
+/// The script that stands in for the server in the tour's file.
+const RECORDED: &str = include_str!("recorded.js");
 
 /// The server-backed page, which opens with the given variant and scope.
 pub fn live((variant, scope): &(String, String)) -> String {
-    filled(&json!({ "first": { "variant": variant, "scope": scope }, "menu": menu(), "tour": tour() }), "")
+    filled(&json!({ "first": { "variant": variant, "scope": scope }, "menu": menu(), "tour": stops() }), "")
 }
 
 /// The offline page, with all data embedded.
@@ -24,8 +28,16 @@ pub fn exported((variant, scope): &(String, String), table: &Value) -> String {
     filled(&json!({ "first": { "variant": variant, "scope": scope }, "table": table }), &script)
 }
 
+/// The offline page of the tour, with the runs of its stops.
+pub(super) fn recorded(runs: &Value) -> String {
+    let script = format!("{RECORDED}</script>\n<script>\n");
+    filled(&json!({ "recorded": runs, "tour": stops() }), &script)
+}
+
 /// Fills the template with `data`, and inserts `script` before the page's own.
 fn filled(data: &Value, script: &str) -> String {
+    let mut data = data.clone();
+    data["called"] = json!({ RECOVERABILITY: called(RECOVERABILITY) });
     // Inside the element, `<` could be parsed as the start of its end tag or of a comment.
     let data = data.to_string().replace('<', "\\u003c");
     PAGE.replace("/* STYLE */", STYLE)
@@ -34,12 +46,13 @@ fn filled(data: &Value, script: &str) -> String {
 }
 
 /// The stops of the tour.
-fn tour() -> Value {
+fn stops() -> Value {
     let told = |stop: &Stop| {
         let Stop { variant, title, before, question, answer } = stop;
-        json!({ "variant": variant, "title": title, "before": before, "question": question, "answer": answer })
+        let scope = if *variant == CORRECT { tour::duel_scope().name } else { "" };
+        json!({ "variant": variant, "scope": scope, "title": title, "before": before, "question": question, "answer": answer })
     };
-    STOPS.iter().map(told).collect()
+    tour::stops().map(told).collect()
 }
 
 /// The variants, grouped by the source of the mistake.
@@ -62,8 +75,8 @@ fn origin(source: &'static str) -> (u8, &'static str) {
     if begins(&["literature", "Paxos Made", "Brooker"]) {
         return (1, "Known from papers");
     }
-    if begins(&["found", "this protocol"]) {
-        return (3, "Found while this protocol was developed");
+    if begins(&["this protocol", "no system"]) {
+        return (3, "Mistakes in this protocol's own rules");
     }
     (2, source.split([' ', ',']).next().unwrap_or(source))
 }

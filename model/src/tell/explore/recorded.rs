@@ -27,7 +27,10 @@ impl Explorer {
     pub fn start(run: Recorded) -> Result<Self, Error> {
         let run = Arc::new(run);
         // Leaked: the Explorer serves until the process ends.
-        let address = start(RecordedRun(Arc::clone(&run), format!("{}, in this run", run.property).leak()))?;
+        let address = start(RecordedRun(
+            Arc::clone(&run),
+            format!("{}, in this run", crate::tell::violations::called(&run.property)).leak(),
+        ))?;
         // The page names a violation only after its own search has got there.
         ask(address, "POST", "/.runtocompletion").map_err(|error| Error::Address(address, error))?;
         Ok(Self { address, run })

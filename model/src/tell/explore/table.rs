@@ -23,7 +23,7 @@ use crate::system::tick::timed;
 use crate::system::{Action, System, reduction};
 use crate::tell::act::Act;
 use crate::tell::explore::walk::kind;
-use crate::tell::{standing, words};
+use crate::tell::{changes, standing, words};
 use crate::variants::Variant;
 
 /// The search's memory limit. A scope that needs more is also too large for a browser.
@@ -309,7 +309,7 @@ impl Tables {
         let Some(&after) = after else { return Vec::new() };
         local.sent.iter().for_each(|&message| self.message(message));
         let sent = self.lists.number(local.sent.iter().map(|message| message.0.index).collect());
-        vec![after, sent, self.lines(words::effects(&local.effects))]
+        vec![after, sent, self.lines(words::results(&node, input, local))]
     }
 
     fn node(
@@ -324,6 +324,9 @@ impl Tables {
         // A tick that never occurs in the scope has no successor.
         let tick = |step: u8| numbers.get(&at(system, node, Input::Tick(step)).node.0.index);
         let says = self.says(system, node);
+        let passed =
+            |step: u8| self.lines(changes::told(&node, None, &at(system, node, Input::Tick(step)).node));
+        let passed = ticks.map(|ticks| ticks.map(passed));
         json!([
             is,
             standing::granted(&node),
@@ -335,6 +338,7 @@ impl Tables {
             u8::from(timed(&node)),
             ticks.map(|ticks| ticks.map(tick)),
             says,
+            passed,
         ])
     }
 

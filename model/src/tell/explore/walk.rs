@@ -1,11 +1,10 @@
 //! An interactive run: its encoding in links, and the page data for each position in it.
 
-use model_checker::internal::is_skipped;
 use serde_json::{Value, json};
 use spec::ServerId;
 
 use crate::scope::Scope;
-use crate::state::{Broken, MessageRef, State};
+use crate::state::{MessageRef, State};
 use crate::step::Input;
 use crate::system::properties::{PROPERTIES, REFINEMENT};
 use crate::system::{Action, System};
@@ -166,10 +165,9 @@ impl<'a> Walk<'a> {
                     step["sent"] = self.sent(place, message).into();
                 }
                 step["words"] = words.into();
-                let refines = |state: &State| state.ghost.stands(Broken::NotRefined);
-                let is_judged = !is_skipped(&self.system.scope, REFINEMENT);
-                step["wrong"] = (is_judged && refines(before) && !refines(after)).into();
-                step["more"] = lines.collect::<Vec<_>>().into();
+                let more: Vec<_> = lines.collect();
+                step["wrong"] = more.iter().any(|line| line.starts_with(words::OUTSIDE_PROOF)).into();
+                step["more"] = more.into();
                 step
             }
         }

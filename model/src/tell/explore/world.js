@@ -147,7 +147,6 @@ const world = (table) => {
     successors(state, (server, code, came) => all.push({ ...tell(server, code), code, came, step: String(all.length), after: next.slice() }));
     return all;
   };
-  const reads = (node) => lines(nodes[node][0]).includes("May answer reads alone");
   const lease = (node) => lines(nodes[node][0]).find((line) => line.startsWith("Holds the lease"));
 
   // The run of a link: its states, and what led from each to the next.
@@ -165,14 +164,9 @@ const world = (table) => {
     return { states, taken };
   };
 
-  const came = ({ came }, before, after) => {
-    const told = came == null ? [] : lines(came);
-    for (let server = 0; server < servers; server++) {
-      const [was, is] = [lease(before[server]), lease(after[server])];
-      if (is && !was) told.push(`server ${server} h${is.slice(1)}`);
-      if (was && !is) told.push(`server ${server} no longer holds the lease`);
-      if (reads(after[server]) && !reads(before[server])) told.push(`server ${server} may serve reads under its lease`);
-    }
+  const came = ({ came, code }, before, after) => {
+    const passed = (_, server) => lines(nodes[before[server]][10][(code >> server) & 1]);
+    const told = came == null ? Array.from({ length: servers }, passed).flat() : lines(came);
     const chosen = lines(ghosts[before[servers]][0]);
     const news = lines(ghosts[after[servers]][0]).filter((line) => !chosen.includes(line));
     // Each line ends with its slot: ‘a is chosen in slot 3’.
@@ -193,6 +187,9 @@ const world = (table) => {
         more: lost ? [] : came(step, states[index], states[index + 1]),
       };
     });
+    // Only the handlers can tell where a run leaves the proof.
+    const [outside, mark] = known.outside ?? [];
+    if (rows[outside] && same(rows.slice(0, outside + 1))) rows[outside].more.push(mark);
     const wrong = about.properties.filter(({ property }) => (broken(state) >>> property) & 1);
     const holders = [...state.slice(0, servers)].flatMap((node, server) => lease(node) ? [`server ${server} h${lease(node).slice(1)}`] : []);
     const why = (name) => {

@@ -11,6 +11,7 @@ use crate::tell::refusal::mistake;
 use crate::tell::report::grouped;
 use crate::tell::saved::Saved;
 use crate::tell::trials::Trial;
+use crate::tell::violations::called;
 
 /// The report of `variants`.
 pub fn variants(trials: &[Trial], moment: SystemTime) -> String {
@@ -75,9 +76,9 @@ fn results(trials: &[Trial]) -> String {
         let (description, outcome) = (trial.description, &trial.outcome);
         let fell = match (trial.fell(), description.falls) {
             (Some(verdict), Some(_)) => verdict.name.into(),
-            (Some(verdict), None) => format!("{}, and is a control", verdict.name),
+            (Some(verdict), None) => format!("{}, and is a control", called(verdict.name)),
             (None, _) if !outcome.complete() => "not decided".into(),
-            (None, Some(falls)) => format!("nothing, and should break '{falls}'"),
+            (None, Some(falls)) => format!("nothing, and should break '{}'", called(falls)),
             (None, None) => "nothing, as it should".into(),
         };
         vec![
@@ -144,7 +145,7 @@ fn counterexamples(trials: &[Trial]) -> String {
             ),
             found,
         );
-        let summary = format!("{name}: {} after {} steps", found.property, found.steps());
+        let summary = format!("{name}: {} after {} steps", called(found.property), found.steps());
         let _ = write!(
             text,
             "<details><summary>{}</summary>\n<p>{}.</p>\n{}</details>\n",
