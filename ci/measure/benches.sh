@@ -23,7 +23,7 @@ servers_under() {
 # Sends signal $1 to the cluster bench, and not to its servers, which keep their data under $2.
 signal_cluster_bench() {
     local server job
-    LEASEHOLD_BENCH_DATA=$2 bench --profile-time 60 'cluster/updates, 64 clients/3 servers, no keys' >/dev/null 2>&1 &
+    LEASEHOLD_BENCH_DATA=$2 bench --profile-time 60 'cluster/updates, 64 clients/3 servers, plain' >/dev/null 2>&1 &
     job=$!
     until [[ $(servers_under "$2" | wc -l) == 3 ]]; do
         kill -0 "$job" 2>/dev/null || fail "the cluster bench ended before it had three servers"

@@ -84,26 +84,9 @@ compare() {
 }
 
 peers() {
-    compare peers --rounds 5 --seconds 2 --warm-up 0.5 --work updates,reads \
-        --only leasehold,leasehold-network,leasehold-map,openraft,leasehold-map-single,openraft-single,etcd,omnipaxos
+    compare peers --rounds 5 --seconds 2 --warm-up 0.5 --work updates,reads,mostly-reads \
+        --only leasehold,leasehold-network,leasehold-map,openraft,floor,leasehold-map-single,openraft-single,floor-single,etcd,omnipaxos
     cp "$raw/peers/updates.svg" docs/measurements
-}
-
-# OLD names that release's program, if it is built already.
-last-release() {
-    local old=${OLD:-} last
-    if [[ -z $old ]]; then
-        last=$(sed -n 's/^readonly RELEASES=(.* \(.*\))$/\1/p' ci/release/releases.sh)
-        git archive --prefix "$last/" "$last" | tar --extract --directory "$target"
-        (cd "$target/$last" && cargo build --quiet --locked --release --package leasehold-cli --target-dir target)
-        old=$target/$last/target/release/leasehold-cli
-    fi
-    against() { ci/measure/benches.sh peers --out "$raw/last-release" --json --baseline "$old" --rounds 5 --seconds 2 --warm-up 0.5 "$@"; }
-    {
-        against --only leasehold --work updates,reads,mixed,fail-over
-        against --only leasehold-network,baseline-network --work updates --clients 256
-        against --only leasehold --work updates --clients 256 --keys 1000000
-    } | tee "$raw/last-release.json" | tables last_release --slurp
 }
 
 million-keys() {
@@ -127,49 +110,15 @@ several-leaders() {
     tables several_leaders --raw-input --slurp "$raw/figures/004-6.1.csv"
 }
 
-# throughput TRACED: the updates a second of three new servers, which write traces if TRACED is 1.
-throughput() (
-    data=$(mktemp -d -p "$target") trace=()
-    trap 'rm -rf "$data"; sync' EXIT
-    (($1 == 0)) || trace=(--trace "$data/trace")
-    TMPDIR=$data "$target/release/leasehold" bench --servers 3 --insecure "${trace[@]}" --clients 256 --warm-up 0.3 --seconds 1.2 --json |
-        jq -e .ops_per_s
-)
-
-traces() {
-    local rates=()
-    build_programs
-    for round in {1..15}; do
-        for turn in $((round % 2)) $((1 - round % 2)); do
-            rates[turn]=$(throughput "$turn")
-        done
-        echo "[${rates[0]}, ${rates[1]}]"
-    done | tee "$raw/traces" | tables traces --slurp
-}
-
 storms() {
     ci/cluster/torture.sh --json --minutes 10 | grep -v '^installing ' >"$raw/storm-1.json"
     ci/cluster/torture.sh --json --minutes 5 --groups 3 >"$raw/storm-3.json"
     tables storms --slurp "$raw"/storm-{1,3}.json
 }
 
-# simulate SEEDS TEST: the rows that a test prints.
-simulate() {
-    SEEDS=$1 cargo test --quiet --release --locked -p leasehold --test all -- "$2" --include-ignored --nocapture |
-        tee "$raw/${2##*:}.log" | grep '^| '
-}
-
-simulation() {
-    tables 'header(["groups", "seeds", "simulated minutes", "updates", "reads", "payments", "moves of keys", "groups added", "groups removed",
-        "longest silence, ms"])' --null-input
-    simulate 1000 random::whatever
-    simulate 100 random::payments
-    echo
-    simulate 100 sim::operations::every
-}
-
 elections() {
-    simulate 60 elections_under_loss | sed '1a| ---: | ---: | ---: | ---: | ---: | ---: | ---: |'
+    SEEDS=60 cargo test --quiet --release --locked -p leasehold --test all -- elections_under_loss --include-ignored --nocapture |
+        tee "$raw/elections.log" | grep '^| ' | sed '1a| ---: | ---: | ---: | ---: | ---: | ---: | ---: |'
 }
 
 long-distance() {
@@ -178,18 +127,12 @@ long-distance() {
     ci/cluster/wide.sh
 }
 
-crash-states() {
-    cargo test "${OPTIMISED[@]}" --quiet --locked -p leasehold-engine --lib every_crash -- --show-output | tee "$raw/crash-states" |
-        tables crash_states --raw-input --slurp
-}
-
 detection() {
     local code=0
     cargo run --quiet --release --locked -p leasehold --features variants --example detection >"$raw/detection" || code=$?
     # The score holds even if the list of reasons is out of date.
     ((code == 0 || code == UNEXPLAINED)) || exit $code
-    publish variants docs/measurements/detection.md <"$raw/detection"
-    sed 's/:$/./;q' "$raw/detection"
+    cat "$raw/detection"
     exit_code=$code
 }
 
@@ -205,11 +148,11 @@ publish() {
 need jq
 git diff --quiet HEAD -- "${CODE[@]}" || fail "the code has uncommitted changes: commit them, so that ci/passed.tsv can name the commit"
 release=$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml)
-grep -qxF "<!-- ${1:-} -->" docs/measurements.md || fail "there is no part '${1:-}': ci/measure.sh --status lists them"
+page=$(grep -lxF "<!-- ${1:-} -->" docs/measurements.md docs/measurements/detection.md) || fail "there is no part '${1:-}': ci/measure.sh --status lists them"
 
 mkdir -p "$raw"
 export CARGO_TARGET_DIR=$target
 exit_code=0
 "$1" >"$raw/$1.md"
-publish "$1" docs/measurements.md <"$raw/$1.md"
+publish "$1" "$page" <"$raw/$1.md"
 exit $exit_code

@@ -11,9 +11,9 @@ def quantile($part): sort | (.[(length - 1) * $part | floor] + .[(length - 1) * 
 # Criterion's rows: one table for each set of setups.
 def cluster:
     def cell: .mean.point_estimate as $nanos | (.throughput.Elements // 1) as $count
-        | if $count > 1 then "\($count * 1e9 / $nanos | whole)/s" else $nanos / 1e6 | milliseconds end;
+        | if $count > 1 then "\($count * 1e9 / $nanos | whole)/s" elif $nanos < 1000 then "\($nanos | whole) ns" else $nanos / 1e6 | milliseconds end;
     group_by(.function_id) | map(sort_by(.value_str)) | group_by(map(.value_str)) | sort_by(-length)
-    | map([header(["row", (.[0][].value_str | sub("no keys"; "plain") | sub("keys"; "encrypted"))]),
+    | map([header(["row", .[0][].value_str]),
            (sort_by(.[0] | [(.function_id | split(",")[0]), .throughput.Elements])[] | [.[0].function_id, (.[] | cell)] | row)] | join("\n"))
     | join("\n\n");
 
@@ -23,12 +23,12 @@ def checker:
       ($scopes | sort_by(-.seconds)[:5][] | ["`\(.name)`", (.distinct | whole), (.seconds | whole)] | row),
       ($scopes | ["all \(length) scopes", (map(.distinct) | add | whole), (map(.seconds) | add | whole)] | row),
       "",
-      "The worst time to recover is \([.[0].recovery_timeouts[] | numbers] | max | decimals(1)) election timeouts, without back-off.",
+      "The longest time to finish the work is \([.[0].recovery_timeouts[] | numbers] | max | decimals(1)) election timeouts, without back-off.",
       ($variants | map(select(.control | not))
        | "`model variants` finds \(map(select(.fell)) | length) of \(length) broken rules. Their searches take \(map(.seconds) | add | whole) s in all.");
 
 def spread(show): "\(quantile(0.5) | show) (\(min | show)–\(max | show))";
-def work: {"cold-start": "cold start", "fail-over": "leader killed", standstill: "leader paused", replacement: "follower replaced"}[.work] // .work;
+def work: {"cold-start": "cold start", "fail-over": "leader killed", standstill: "leader paused", replacement: "follower replaced", "mostly-reads": "90 % reads"}[.work] // .work;
 # A figure of this result over that of another, round by round.
 def over($other; figure): [.rounds, $other.rounds] | transpose | map((.[0] | figure) / (.[1] | figure)) | spread(decimals(2));
 def like($run; $system): . as $it | first($run.results[] | select([.system, .work, .clients] == [$system, $it.work, $it.clients])) // null;
@@ -37,9 +37,11 @@ def like($run; $system): . as $it | first($run.results[] | select([.system, .wor
 def peers:
     . as $run
     | def name: (.version | split(" ")[0] | rtrimstr(",")) as $version
-          | {leasehold: "store", "leasehold-keys": "store, encrypted", "leasehold-network": "store, encrypted, 1,200 B"}[.name]
+          | {leasehold: "store", "leasehold-keys": "store, encrypted", "leasehold-network": "store, encrypted, 1,200 B",
+             floor: "floor", "floor-single": "floor, single calls"}[.name]
             // (.name | sub("leasehold-map"; "Leasehold") | sub("(?<it>-single)?$"; " \($version)\(if .it then ", single calls" else "" end)"));
-      def on_leasehold: {openraft: "leasehold-map", "openraft-single": "leasehold-map-single"}[.];
+      def on_leasehold: {openraft: "leasehold-map", "openraft-single": "leasehold-map-single",
+                         floor: "leasehold-map", "floor-single": "leasehold-map-single"}[.];
       def table($title; $systems; cell):
           [.results[] | select(.system == "leasehold")] as $works
           | header([$title, ($works[] | "\(work), \(.clients | whole)")]),
@@ -49,18 +51,9 @@ def peers:
       if .results[0].longest_pause_ms then table("pause, ms"; .systems; [.rounds[].longest_pause_ms] | spread(whole))
       else table("operations a second"; .systems; [.rounds[].ops_per_s] | spread(whole)), "",
            ratios("the map on Leasehold over"; [.systems[] | select(.name | on_leasehold | IN($run.systems[].name))]; on_leasehold),
-           ratios("the store over"; [.systems[] | select(.name | startswith("leasehold") | not)]; "leasehold"),
+           ratios("the store over"; [.systems[] | select(.name | test("^(leasehold|floor)") | not)]; "leasehold"),
            table("99th percentile, ms / processor time, µs"; .systems; "\(.p99_us.median / 1000 | decimals(1))/\(.processor_us.median | decimals(1))")
       end;
-
-# Runs of `benches peers --baseline`, each with two systems.
-def last_release:
-    header(["over the last release's", "clients", "rate", "processor time", "pause"]),
-    (.[] | . as $run | .results[] | select(.system == $run.systems[0].name) | like($run; $run.systems[1].name) as $old
-     | [work + (if $run.systems[0].authenticated then ", encrypted, 1,200 B" elif $run.keys > 1000 then ", \($run.keys | whole) keys" else "" end),
-        (.clients | whole),
-        if .longest_pause_ms then null, null, over($old; .longest_pause_ms) else over($old; .ops_per_s), over($old; .processor_us), null end]
-     | row);
 
 # A table whose columns are separated by several spaces.
 def aligned_text: split("\n") | map(select(test("\\S")) | [scan("\\S+(?: \\S+)*")]) | header(.[0]), (.[1:][] | row);
@@ -70,22 +63,6 @@ def several_leaders:
     | header(["groups", "highest rate, updates/s", "mean latency of a single client"]),
       (group_by(.groups)[] | [.[0].groups, (map(.rate) | max | whole), (min_by(.clients).mean | milliseconds)] | row);
 
-def traces:
-    map(100 * .[1] / .[0])
-    | header(["pairs", "throughput with a trace, median", "quartiles"]),
-      ([length, "\(quantile(0.5) | whole) %", "\(quantile(0.25) | whole) to \(quantile(0.75) | whole) %"] | row);
-
 def storms:
-    header(["groups", "servers", "minutes", "calls answered", "outcome unknown", "histories checked", "payments", "audits", "moves of keys", "longest silence, ms"]),
-    (.[] | [.groups, .servers, (.seconds / 60 | floor), .answered, .unknown, .keys, .payments, .audits, .moves, .silent_ms] | map(. // 0 | whole) | row),
-    "",
-    header(["fault", "one group: times injected", "median silence, ms", "longest", "three groups: times injected", "median silence, ms", "longest"]),
-    (([.[].faults[].fault] | unique[]) as $fault
-     | [$fault, (.[].faults | map(select(.fault == $fault))[0] | .took_effect, .median_ms, .most_ms)] | row);
-
-# The output of the tests, each under libtest's line `---- NAME stdout ----`.
-def crash_states:
-    def sum(pattern): [scan(pattern)[0] | tonumber] | add | if . then whole else null end;
-    header(["test", "states", "damage that looks like a torn write"]),
-    (split("\n---- ")[1:] | sort[] | select(test("[0-9] states"))
-     | [(split(" ")[0] | split("::")[-1] | split("_") | join(" ")), sum("([0-9]+) states"), sum("of which ([0-9]+)")] | row);
+    header(["groups", "servers", "minutes", "longest silence, ms"]),
+    (.[] | [.groups, .servers, (.seconds / 60 | floor), .silent_ms] | map(. // 0 | whole) | row);
