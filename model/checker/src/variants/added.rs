@@ -292,7 +292,7 @@ table![
     WindowBeforeReported {
         name: "window-before-reported",
         deviation: "a new leader lets other threads read as soon as it has a lease, before it has applied what its promises reported",
-        scope: "reads",
+        scope: "paxos-lease-cut",
         ..WINDOW
     },
     WindowUntilGrantsEnd {
