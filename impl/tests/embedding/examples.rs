@@ -33,9 +33,10 @@ fn a_leader_that_slept_is_fenced_off() {
 }
 
 #[test]
-fn the_code_of_the_manual_is_from_the_example_seats() {
+fn the_code_of_the_manual_is_from_the_example_seats_or_a_doctest() {
     let words = |code: &str| code.split_whitespace().collect::<Vec<_>>().join(" ");
-    let example = words(include_str!("../../examples/seats.rs"));
+    let doctests = include_str!("../../node/src/handle.rs").replace("///", "");
+    let example = words(include_str!("../../examples/seats.rs")) + &words(&doctests);
     for block in include_str!("../../../docs/embed.md").split("```rust\n").skip(1) {
         let code = block.split_once("```").unwrap().0;
         assert!(example.contains(&words(code)), "{code}");
