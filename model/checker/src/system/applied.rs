@@ -1,5 +1,7 @@
 //! The properties of what servers have applied. They need no ghost, so they also judge the schedules of [`super::liveness`].
 
+use spec::Slot;
+
 use crate::state::FactsRef;
 
 pub(super) fn prefixes(servers: &[FactsRef]) -> bool {
@@ -19,4 +21,10 @@ pub(super) fn at_most_once(servers: &[FactsRef]) -> bool {
             .enumerate()
             .all(|(at, (_, value))| applied[..at].iter().all(|(_, before)| before != value))
     })
+}
+
+/// Whether every lease read would see the `visible` slot, and all that any server has applied: a client may have read that there.
+pub(super) fn no_reader_lags(servers: &[FactsRef], visible: Slot) -> bool {
+    let shown = servers.iter().map(|server| server.applied_to).fold(visible, Slot::max);
+    servers.iter().all(|server| server.readable.is_none_or(|slot| slot >= shown))
 }

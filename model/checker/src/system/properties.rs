@@ -4,13 +4,13 @@
 //!
 //! A new one says in `can_fail` which bounds a violation needs. `model/src/tell/why.rs` explains violations.
 
-use spec::{Epoch, Phase, Rules, ServerId, Slot};
+use spec::{Epoch, Phase, Rules, ServerId};
 
 use crate::scope::Scope;
 use crate::state::{
     Broken, CHECKPOINT_LOSES, Choice, FactsRef, GRANTS_KEPT, Ghost, NodeRef, PANICKED, UNANSWERED,
 };
-use crate::system::applied::{at_most_once, prefixes};
+use crate::system::applied::{at_most_once, no_reader_lags, prefixes};
 use crate::system::liveness::Liveness;
 use crate::system::quorums::is_quorum;
 use crate::variants::Variant;
@@ -227,10 +227,4 @@ fn recovers(seen: &Seen<'_>) -> bool {
 
 fn reads(seen: &Seen<'_>) -> bool {
     seen.ghost.stands(Broken::Read) && no_reader_lags(seen.servers, seen.ghost.visible)
-}
-
-/// Whether every lease read would see the `visible` slot, and all that any server has applied: a client may have read that there.
-pub(crate) fn no_reader_lags(servers: &[FactsRef], visible: Slot) -> bool {
-    let shown = servers.iter().map(|server| server.applied_to).fold(visible, Slot::max);
-    servers.iter().all(|server| server.readable.is_none_or(|slot| slot >= shown))
 }

@@ -12,8 +12,7 @@ use super::Liveness;
 use super::cache::Cache;
 use crate::scope::Scope;
 use crate::state::{Choice, FactsRef, Node};
-use crate::system::applied::{at_most_once, prefixes};
-use crate::system::properties::no_reader_lags;
+use crate::system::applied::{at_most_once, no_reader_lags, prefixes};
 
 pub(super) const AGREEMENT: &str = "agreement";
 
