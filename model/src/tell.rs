@@ -10,6 +10,7 @@ pub mod itf;
 mod lasso;
 pub mod notation;
 pub mod page;
+mod phrases;
 pub mod published;
 pub(crate) mod recorded;
 pub mod refusal;

@@ -6,8 +6,7 @@ use spec::{Role, Slot, Span, View};
 
 use crate::state::{Choice, NOW, Node};
 use crate::step::Input;
-use crate::tell::standing::granted;
-use crate::tell::words::{lease_remaining, remaining, the_servers};
+use crate::tell::phrases::{granted, lease_remaining, remaining, the_servers};
 
 /// A line for each change of a server, from `was` to `is`. No input means that time passes.
 pub(super) fn told(was: &Node, input: Option<Input>, is: &Node) -> Vec<String> {

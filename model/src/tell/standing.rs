@@ -1,16 +1,11 @@
 //! Describes a server's state in sentences for beginners.
 
-use spec::{Role, ServerId, ServerSet, Span, View};
+use spec::{Role, ServerSet, Span, View};
 
 use crate::scope::Scope;
 use crate::state::{Choice, NOW, Node, letter, members};
+pub use crate::tell::phrases::granted;
 use crate::tell::words::{self, the_servers};
-
-/// The recipient of a server's unexpired grant. A grant to itself is ignored: it excludes nobody that matters.
-pub fn granted(node: &Node) -> Option<ServerId> {
-    let grant = node.replica.grant().filter(|grant| grant.until > NOW)?;
-    (grant.view.leader != node.replica.config().me).then_some(grant.view.leader)
-}
 
 /// Like [`sentences`], with the members as this server knows them if the scope changes them.
 pub fn card(scope: &Scope, node: &Node) -> Vec<String> {
