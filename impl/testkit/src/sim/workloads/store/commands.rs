@@ -9,7 +9,7 @@ use leasehold_store::admin::Command;
 use spec::shard::{DIRECTORY, GroupId};
 use spec::{Membership, ServerId, ServerSet};
 
-use super::activity::{Activity, Counts};
+use super::activity::Activity;
 use crate::sim::checks::topology::{Topology, VOTERS_MIN, members};
 use crate::sim::plan::one_of;
 
@@ -40,11 +40,11 @@ impl Job {
     pub(super) fn draw(
         topology: &Topology,
         spares: Option<&[ServerId]>,
-        counts: &Counts,
+        is_tried: impl Fn(Activity) -> bool,
         rng: &mut Rng,
     ) -> Self {
         let job = |(command, group)| Self::new(command, group, topology);
-        if rng.percent(if counts.of(Activity::NothingChanged).done == 0 { 30 } else { 5 }) {
+        if rng.percent(if is_tried(Activity::NothingChanged) { 5 } else { 30 }) {
             return job((mistake(topology, rng), None));
         }
         let draw = |_| match rng.percent(55) {
@@ -52,8 +52,7 @@ impl Job {
                 .filter(|(_, group)| spares.is_some() || group.is_some()),
             false => of_groups(topology, rng).map(|command| (command, None)),
         };
-        let chosen =
-            (0..DRAWS).filter_map(draw).map(job).min_by_key(|job| counts.of(job.activity()).done > 0);
+        let chosen = (0..DRAWS).filter_map(draw).map(job).min_by_key(|job| is_tried(job.activity()));
         chosen.unwrap_or_else(|| job((Command::Spread(BTreeSet::new()), None)))
     }
 

@@ -12,7 +12,7 @@ use leasehold_store::client::Client;
 use spec::shard::DIRECTORY;
 use spec::{Refusal, ServerId, Span};
 
-use super::activity::Activity;
+use super::activity::{Activity, Counts};
 use super::commands::Job;
 use super::context::{Context, Stage};
 use super::process::Task;
@@ -28,6 +28,8 @@ const GIVES_UP_PERCENT: u64 = 15;
 const DEAD_PERCENT: u64 = 40;
 /// How many of the members get a new disk when any does.
 const OLD_DISK_PERCENT: u64 = 70;
+/// How long the operator waits for all servers to be whole, so that a disk can be replaced.
+const WHOLE_WITHIN: Span = millis(5_000);
 /// By then no request of a command that was given up is on its way any more.
 const REQUESTS_LAST: Span = millis(10_000);
 
@@ -39,6 +41,10 @@ pub(super) struct Operator {
     founders: usize,
     /// The servers whose disks are to be replaced before the next command that changes anything.
     old_disks: Vec<ServerId>,
+    /// When the next of those disks became due.
+    disk_due_at: i64,
+    /// The commands up to the last replaced disk. Every kind counts as untried after a recovery.
+    before_new_disk: Counts,
     /// The servers that have not been started.
     spares: Vec<ServerId>,
     /// Without any, the first group keeps its members.
@@ -80,6 +86,8 @@ impl Operator {
             contacts,
             founders: founders.into(),
             old_disks: Vec::new(),
+            disk_due_at: 0,
+            before_new_disk: Counts::default(),
             spares,
             current: None,
             given_up_at: None,
@@ -128,11 +136,13 @@ impl Operator {
         if percent > 0 && self.old_disks.is_empty() && self.rng.percent(percent) {
             self.old_disks =
                 members(topology.first()).iter().filter(|_| self.rng.percent(OLD_DISK_PERCENT)).collect();
+            self.disk_due_at = context.now.get();
         }
         // One disk at a time, once all servers are whole. If they do not become so, the operator leaves that disk out.
         let replaces_disk = !self.old_disks.is_empty()
-            && (topology.may_lose_a_disk(servers) || self.rng.percent(GIVES_UP_PERCENT));
+            && (topology.may_lose_a_disk(servers) || context.now.get() - self.disk_due_at > WHOLE_WITHIN.0);
         if replaces_disk {
+            (self.disk_due_at, self.before_new_disk) = (context.now.get(), context.counts.borrow().clone());
             let replace = |server: ServerId| (context.now.get(), Chore::ReplaceDisk(server.0.into()));
             context.chores.borrow_mut().extend(self.old_disks.pop().map(replace));
         }
@@ -142,7 +152,11 @@ impl Operator {
             }
             (Some(command), _) => Job::new(command, None, &topology),
             (None, Some(&spare)) => Job::new(Command::AddLearner(spare), Some(DIRECTORY), &topology),
-            (None, None) => Job::draw(&topology, spares, &context.counts.borrow(), &mut self.rng),
+            (None, None) => {
+                let counts = context.counts.borrow();
+                let is_tried = |it| counts.of(it).done > self.before_new_disk.of(it).done;
+                Job::draw(&topology, spares, is_tried, &mut self.rng)
+            }
         };
         let starting: Vec<_> = self.spares.extract_if(.., |spare| job.joining().contains(*spare)).collect();
         let start = |spare: &ServerId| (context.now.get(), Chore::Start(spare.0.into()));
