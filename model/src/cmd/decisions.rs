@@ -26,6 +26,10 @@ pub(crate) struct Arguments {
     /// Show this variant's counterexample
     #[arg(long, value_name = "NAME", value_parser = PossibleValuesParser::new(names()))]
     variant: Option<String>,
+    /// Explore only these models, and try no variants
+    #[arg(long, value_name = "MODEL", value_delimiter = ',', conflicts_with = "variant")]
+    #[arg(value_parser = PossibleValuesParser::new(DECISIONS.map(|it| it.name)))]
+    only: Vec<String>,
     /// Draw other samples than `check` does, which has the seed 0
     #[arg(long, value_name = "N", default_value_t = 0)]
     seed: u64,
@@ -62,13 +66,13 @@ pub(super) struct Verdicts {
 }
 
 impl Verdicts {
-    /// Explores all models without a mistake, within the limits of a request.
-    pub(super) fn explore(request: &Request, seed: u64, stop: &AtomicBool) -> Self {
-        let threads = request.threads.clamp(1, DECISIONS.len());
+    /// Explores models without a mistake, within the limits of a request.
+    pub(super) fn explore(models: &[Decision], request: &Request, seed: u64, stop: &AtomicBool) -> Self {
+        let threads = request.threads.clamp(1, models.len());
         let memory_bytes = request.memory_bytes.map(|bytes| bytes / threads);
         let limits = Limits { threads: 1, memory_bytes, deadline: request.deadline, stop, until_broken: 0 };
         let task = Task { limits: Some(&limits), seed, ..Task::default() };
-        Self { results: parallel(&DECISIONS, threads, |&it| (it, (it.explore)(task))), ..Self::default() }
+        Self { results: parallel(models, threads, |&it| (it, (it.explore)(task))), ..Self::default() }
     }
 
     /// Saves the counterexamples.
@@ -178,11 +182,17 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         return Ok(if verdicts.exit() == Exit::Violated { Exit::Violated } else { Exit::Survived });
     }
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    let verdicts =
-        Verdicts::explore(&Request::new(Vec::new(), Variant::Correct, cores), seed, &AtomicBool::new(false))
-            .saved(Some(&place));
-    let tried: Vec<_> =
-        variants().map(|(of, it)| (it, explore_with(of, it, seed).run.map(|run| run.steps.len()))).collect();
+    let is_whole = arguments.only.is_empty();
+    let models: Vec<_> = DECISIONS
+        .into_iter()
+        .filter(|it| is_whole || arguments.only.iter().any(|name| name == it.name))
+        .collect();
+    let request = Request::new(Vec::new(), Variant::Correct, cores);
+    let verdicts = Verdicts::explore(&models, &request, seed, &AtomicBool::new(false)).saved(Some(&place));
+    let tried: Vec<_> = variants()
+        .filter(|_| is_whole)
+        .map(|(of, it)| (it, explore_with(of, it, seed).run.map(|run| run.steps.len())))
+        .collect();
     let exit = match verdicts.exit() {
         Exit::Done if tried.iter().any(|(_, steps)| steps.is_none()) => Exit::Survived,
         exit => exit,
@@ -204,11 +214,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         let (count, unit) = if *sampled > 0 { (sampled, "samples") } else { (states, "states") };
         let _ = writeln!(text, "  {name:9} {:>7} {unit:8} {verdict}: {claim}", grouped(*count));
     }
-    let _ = writeln!(
-        text,
-        "\n{}With one mistake, and the steps of its counterexample (the shortest, unless it is sampled):",
-        verdicts.failures()
-    );
+    let _ = write!(text, "\n{}", verdicts.failures());
+    if is_whole {
+        text +=
+            "With one mistake, and the steps of its counterexample (the shortest, unless it is sampled):\n";
+    }
     for (Mistake { name, instead }, steps) in tried {
         let _ = writeln!(
             text,

@@ -8,6 +8,7 @@ use std::sync::atomic::AtomicBool;
 use model::exit::{Exit, Failure};
 use model::search::Request;
 use model::system::properties::STABLE_LEADER;
+use model_checker::internal::DECISIONS;
 use model_checker::internal::sampled::Kind;
 use serde_json::Value;
 
@@ -51,7 +52,7 @@ impl<'a> Beside<'a> {
     }
 
     pub(super) fn explore_small_models(&mut self, place: Option<&Place>) {
-        self.decisions = Some(Verdicts::explore(self.request, 0, self.stop).saved(place));
+        self.decisions = Some(Verdicts::explore(&DECISIONS, self.request, 0, self.stop).saved(place));
     }
 
     pub(super) fn sample_by_value(&mut self, place: Option<&Place>) {
