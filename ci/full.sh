@@ -2,4 +2,4 @@
 # The soak, and with --release the checks of a release, in the pieces of ci/pieces.toml. Both resume. See --help.
 source "$(dirname "$0")/env.sh"
 need_python
-exec ci/pieces.py full "$@"
+PYTHONDONTWRITEBYTECODE=1 exec ci/pieces.py full "$@"

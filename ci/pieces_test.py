@@ -1,5 +1,7 @@
 """The runner of pieces on a small repository, and the real table's inputs."""
 
+import contextlib
+import dataclasses
 import os
 import subprocess
 import sys
@@ -8,8 +10,12 @@ import unittest
 from pathlib import Path
 
 import pieces
+import records
+import tallies
+import turns
 
 TABLE = """
+build = "echo built >>built; test ! -e uncompilable"
 [inputs]
 both = ["a", "b"]
 [release]
@@ -25,15 +31,25 @@ mistyped = { run = "true", inputs = ["c"] }
 """
 
 
-class Runner(unittest.TestCase):
+FAMILIES = TABLE.replace(
+    "[measure]",
+    """busy = { run = "echo busy {seed} {runs} >>ran; python3 -c 'sum(range(10**7))'", inputs = ["a"] }
+idle = { run = "echo {} {seed} {runs} >>ran; echo why; test ! -e {}.broken", each = ["x", "y"], inputs = ["b"] }
+[measure]""",
+)
+
+
+class Repository(unittest.TestCase):
+    table = TABLE
+
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         subprocess.run(["git", "init", "--quiet", self.root], check=True)
-        claim = "| claim | evidence | limits | `one`, `two` | ? |\n"
-        for name, text in {"ci/pieces.toml": TABLE, "docs/evidence.md": claim, "a/file": "", "b/file": ""}.items():
+        claim = "| claim | evidence | limits | `one`, `two` | ? |\n\n<!-- soak -->\n<!-- /soak -->\n"
+        for name, text in {"ci/pieces.toml": self.table, "docs/evidence.md": claim, "a/file": "", "b/file": ""}.items():
             (self.root / name).parent.mkdir()
             (self.root / name).write_text(text)
-        (self.root / ".gitignore").write_text("ran\n")
+        (self.root / ".gitignore").write_text("ran\nbuilt\n")
         (self.root / "CHANGELOG.md").write_text("\n## 0.1\n")
         self.first = self.commit()
 
@@ -50,6 +66,8 @@ class Runner(unittest.TestCase):
     def read(self, name):
         return (self.root / name).read_text()
 
+
+class Runner(Repository):
     def test_a_release_repeats_only_pieces_whose_inputs_changed(self):
         self.expect("full --release --status", 1, "0 of 3")
         self.expect("full --release", 0)
@@ -128,11 +146,78 @@ class Runner(unittest.TestCase):
         self.expect("full --release three", 1, "these: one two")
 
 
+class Soak(Repository):
+    table = FAMILIES
+
+    def turns(self, name):
+        return [line.split()[1:] for line in self.read("ran").splitlines() if line.split()[0] == name]
+
+    def tally(self, name):
+        with contextlib.chdir(self.root):
+            family = [it for it in records.read_pieces() if it.name == name]
+            return tallies.counts_of(family, records.Tree(), tallies.read())
+
+    def test_a_timed_soak_gives_every_family_turns_with_new_seeds_and_runs_nothing_else(self):
+        self.expect("full --minutes 0.02 idle", 0)
+        self.expect("full --minutes 0.03", 0)
+        self.assertEqual({line.split()[0] for line in self.read("ran").splitlines()}, {"busy", "x", "y"})
+        seeds, runs = zip(*self.turns("x"), strict=True)
+        self.assertEqual((len(set(seeds)), runs[:2]), (len(seeds), ("1", "10")))
+        self.assertEqual(self.tally("idle.x")[0].runs, sum(map(int, runs)))
+        self.assertEqual(self.read("built").split(), ["built"] * 2)
+
+    def test_processor_time_adds_up_until_the_code_changes(self):
+        self.expect("full busy idle", 0)
+        first = self.tally("busy")[0]
+        self.expect("full busy", 0)
+        current, ever = self.tally("busy")
+        self.assertTrue(0 < first.seconds < current.seconds == ever.seconds, (first, current, ever))
+        self.assertRegex(self.read("docs/evidence.md"), r"\| `idle` \| 0.00 \| 2 \| 0 \|")
+        (self.root / "b/file").write_text("x")
+        self.assertEqual((self.tally("busy")[0], self.tally("idle.x")[0]), (current, tallies.Count()))
+        self.expect("full idle.x", 0)
+        self.assertEqual([it.runs for it in self.tally("idle.x")], [10, 11])
+        self.expect("full --status", 0, "since the code last changed")
+
+    def test_a_fault_counts_once_and_its_turn_is_repeated_until_it_passes(self):
+        self.expect("full idle", 0)
+        (self.root / "x.broken").touch()
+        self.expect("full idle --minutes 0.01", 1, "why\n==> idle.x has FAILED")
+        seed, runs = self.turns("x")[1]
+        self.expect("full idle.x", 1, f"To repeat it: echo x {seed} {runs} >>ran")
+        self.expect("full --status", 1, f"echo x {seed} {runs} >>ran")
+        self.expect("full --release", 1, "block a release: idle.x")
+        (self.root / "x.broken").unlink()
+        self.expect("full idle.x", 0)
+        self.assertEqual(self.turns("x")[1:], [[seed, runs]] * 3)
+        self.assertEqual(self.tally("idle.x")[0][1:], (1, 1))
+
+    def test_a_family_that_has_found_a_fault_gets_longer_turns(self):
+        usual = records.Piece("soak", "a", "a", "{runs}", (), needs_root=False, is_favoured=False)
+        favoured = dataclasses.replace(usual, is_favoured=True)
+        cases = [(usual, 0), (usual, 1), (favoured, 0)]
+        runs = [turns.runs_of_turn(family, tallies.Count(100, 50, faults)) for family, faults in cases]
+        self.assertEqual(runs, [10, 30, 30])
+
+    def test_a_turn_that_hangs_is_a_fault(self):
+        self.expect("full busy", 0)
+        (self.root / "ci/pieces.toml").write_text(FAMILIES.replace("echo why", "sleep 600"))
+        self.expect("full idle.x --piece-minutes 0.02", 1, "not done")
+
+    def test_no_turn_counts_if_the_build_fails_or_the_code_changes(self):
+        (self.root / "uncompilable").touch()
+        self.expect("full idle", 1, "the soak cannot begin")
+        (self.root / "uncompilable").unlink()
+        (self.root / "ci/pieces.toml").write_text(FAMILIES.replace("echo why", "echo more >>b/file"))
+        self.expect("full idle.x", 1, "changed during the soak")
+        self.assertEqual(self.tally("idle.x")[1], tallies.Count())
+
+
 class Table(unittest.TestCase):
     def affected(self, path):
-        before, after = pieces.Tree(), pieces.Tree()
+        before, after = records.Tree(), records.Tree()
         after.files[path.encode()] = b"edited"
-        return {it.entry for it in pieces.read_pieces() if before.hash_of(it) != after.hash_of(it)}
+        return {it.entry for it in records.read_pieces() if before.hash_of(it) != after.hash_of(it)}
 
     def test_an_edit_makes_those_pieces_stale_that_run_the_code(self):
         of_protocol, of_servers = {"check", "proof", "seeds"}, {"test", "operate", "storm-keys"}
@@ -140,7 +225,7 @@ class Table(unittest.TestCase):
         self.assertEqual(self.affected("impl/node/src/frontend/redis.rs") & (of_protocol | of_servers), of_servers)
 
     def test_the_evidence_page_names_only_pieces_that_exist(self):
-        self.assertIn("`check`", pieces.evidence_page(pieces.read_pieces()))
+        self.assertIn("`check`", records.evidence_page(records.read_pieces()))
 
 
 if __name__ == "__main__":

@@ -2,7 +2,7 @@
 # The tests: `cargo test --workspace`, with the programs that they need. None may be skipped for lack of one of those.
 # Unlike that command alone, this also runs the long tests, and optimises the server and the simulator for them.
 #
-# ci/build/test.sh --more: all of ci/cluster/random.sh.
+# ci/build/test.sh --more: an hour of the soak.
 #
 # ci/build/test.sh --slow [NAME...]: the ignored tests of impl/tests, one at a time: floods (hostile), full load (load), Redis' own clients
 # (redis_clients), a million commands beside redis-server (differential), wall clocks that jump (wall_clock), and a hundred kills
@@ -34,8 +34,7 @@ if [[ ${1:-} == --jedis ]]; then
 fi
 
 if [[ ${1:-} == --more ]]; then
-    steps 'cluster/random '{walks,'seeds '{random,operations,merged},kit,found}
-    exit
+    exec ci/full.sh --minutes 60
 fi
 
 need_test_programs

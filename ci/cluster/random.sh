@@ -1,45 +1,57 @@
 #!/usr/bin/env bash
-# The random tests from more seeds than `cargo test` takes. What fails names its seed.
+# The random tests from more seeds than `cargo test` takes. What fails names its seed. `ci/full.sh --minutes N` gives turns to the first three.
 #
-#   ci/cluster/random.sh walks        guided searches of the model (WALKS=500 from SEED=1), of which those with broken rules must fail
-#   ci/cluster/random.sh seeds TEST   whole clusters under faults (SEEDS=1000 from SEED=0): random, wide, operations, merged, machines, fresh_reads, runs, settings, stability or scripted
-#   ci/cluster/random.sh kit          correct state machines pass the test kit (KIT_SEEDS=200), and so does the manual's
-#   ci/cluster/random.sh found        whole clusters whose servers have one thing wrong, which so many seeds must find
+#   ci/cluster/random.sh seeds TESTS            whole clusters under faults (SEEDS=1000 from SEED=0). TESTS is a file of impl/tests/sim,
+#                                               such as random, or the beginning of a test's name, such as random::payments
+#   ci/cluster/random.sh simulate OPTION...     `model simulate` on one processor
+#   ci/cluster/random.sh whole-servers SEED N   the model's samples of whole servers, from so many seeds
+#   ci/cluster/random.sh build                  only builds what those three run
+#   ci/cluster/random.sh walks                  guided searches with broken rules, which must fail
+#   ci/cluster/random.sh found                  whole clusters whose servers have one thing wrong, which so many seeds must find
 source "$(dirname "$0")/../env.sh"
 
+# Unlike a release, this build has the handlers' assertions, and notices overflows.
+tests() { cargo test "${OPTIMISED[@]}" --quiet --locked -p leasehold --test all "$@"; }
+model() { cargo run "${OPTIMISED[@]}" --quiet --locked -p model -- "$@"; }
+
+build() {
+    tests --no-run
+    model --version >/dev/null
+}
+
+simulate() { model simulate --threads 1 "$@"; }
+
+whole-servers() {
+    for seed in $(seq "$1" $(($1 + $2 - 1))); do
+        model decisions --seed "$seed" --only cluster,lineage,fencing || fail "to repeat it: ci/cluster/random.sh whole-servers $seed 1"
+    done
+}
+
 walks() {
-    need jq
     readonly VARIANTS=(quorum-half lowest-view grant-forgotten wiped-disk)
     readonly VIOLATED=10
-    model=$(built model)
     saved=$(mktemp -d)
     trap 'rm -rf "$saved"' EXIT
 
-    for servers in 3 5; do
-        echo "$servers servers"
-        "$model" simulate --servers "$servers" --seed "${SEED:-1}" --walks "${WALKS:-500}"
-    done
     for variant in "${VARIANTS[@]}"; do
         code=0
-        "$model" simulate --variant "$variant" --seed 1 --walks 500 --save "$saved/$variant.json" >/dev/null || code=$?
+        model simulate --variant "$variant" --seed 1 --walks 500 --save "$saved/$variant.json" >/dev/null || code=$?
         ((code == VIOLATED)) || fail "walks of variant $variant ended with exit code $code, not $VIOLATED"
         code=0
-        "$model" replay "$saved/$variant.json" >/dev/null || code=$?
+        model replay "$saved/$variant.json" >/dev/null || code=$?
         ((code == VIOLATED)) || fail "the walk of variant $variant does not fail when it is replayed: exit code $code"
         echo "walks find variant $variant"
     done
 }
 
 seeds() {
-    local shard=${SHARD:-0/1} all=${SEEDS:-1000}
+    local shard=${SHARD:-0/1} all=${SEEDS:-1000} names=${1:-}
     local first=$((all * ${shard%/*} / ${shard#*/})) end=$((all * (${shard%/*} + 1) / ${shard#*/}))
-    [[ -f impl/tests/sim/${1:-}.rs ]] || fail "name the test: random, wide, operations, merged, machines, fresh_reads, runs, settings, stability or scripted"
-    SEED=$((${SEED:-0} + first)) SEEDS=$((end - first)) cargo test -p leasehold --release --locked --test all -- "sim::$1::"
-}
-
-kit() {
-    SEEDS="${KIT_SEEDS:-200}" cargo test -p leasehold --release --locked --test all -- kit::correct
-    cargo test -p leasehold --release --locked --example seats --example accounts
+    [[ $names == *::* ]] || names=sim::$names::
+    said=$(mktemp)
+    trap 'rm -f "$said"' EXIT
+    SEED=$((${SEED:-0} + first)) SEEDS=$((end - first)) tests -- "$names" | tee "$said"
+    ! grep -q '^running 0 tests' "$said" || fail "no test has '$names' in its name. Name a file of impl/tests/sim, such as random"
 }
 
 found() {
@@ -54,6 +66,6 @@ found() {
 }
 
 case ${1:-} in
-    walks | seeds | kit | found) "$@" ;;
-    *) fail "usage: ci/cluster/random.sh walks | seeds TEST | kit | found" ;;
+    seeds | simulate | whole-servers | build | walks | found) "$@" ;;
+    *) fail "usage: ci/cluster/random.sh seeds TESTS | simulate OPTION... | whole-servers SEED N | build | walks | found" ;;
 esac

@@ -5,7 +5,7 @@
 source "$(dirname "$0")/../env.sh"
 shopt -s inherit_errexit
 
-readonly CODE=(. ':!*.md' ':!docs/measurements' ':!ci/passed.tsv')
+readonly CODE=(. ':!*.md' ':!docs/measurements' ':!ci/passed.tsv' ':!ci/soak.tsv')
 readonly UNEXPLAINED=13
 
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}/measurements")

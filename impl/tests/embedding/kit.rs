@@ -51,7 +51,8 @@ fn a_wall_clock_of_seconds_is_found() {
 
 #[test]
 fn a_field_that_is_missing_from_the_snapshot_is_found() {
-    let repeats = "LEASEHOLD_SEED=0 cargo test";
+    let repeats = "LEASEHOLD_SEED=0 cargo test -p leasehold -- --exact \
+        embedding::kit::a_field_that_is_missing_from_the_snapshot_is_found --include-ignored";
     let words = ["results differ", "B restarts", "missing from the snapshot", repeats];
     assert_eq!(fails(simulation::<Tickets<true>>(), Cause::IncompleteSnapshot, &words).updates, 2);
 }

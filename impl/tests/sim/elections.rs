@@ -150,7 +150,7 @@ fn election(seed: u64, servers: u8, value_bytes: usize, loss_percent: u64) -> (f
 #[test]
 #[ignore = "a measurement: cargo test --release -p leasehold --test all elections_under_loss -- --ignored --nocapture"]
 fn elections_under_loss() {
-    let seeds = super::seeds::chosen(200).count() as u64;
+    let seeds = super::seeds::count(200);
     println!("\n| servers | value bytes | loss | median ms | 90th percentile ms | longest ms | mean views |");
     // The largest values take twenty times as long to simulate.
     for (servers, value_bytes, seeds) in

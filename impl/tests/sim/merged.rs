@@ -87,7 +87,7 @@ fn executors_join_and_leave_while_servers_are_killed() {
     let all = seeds::run(seeds::chosen(2), run_with_changes_of_members);
     let changes: u64 = all.iter().map(|it| it.faults.of(Fault::OtherMembers)).sum();
     println!("{} runs: {changes} changes of members", all.len());
-    assert!(changes > 0 || all.len() == 1);
+    assert!(changes > 0 || !seeds::are_representative());
 }
 
 #[needs::long]

@@ -24,9 +24,7 @@ fn assert_tries_everything(counts: &Counts) {
     assert!(counts.of(Activity::Export).paused > 0);
 }
 
-#[needs::long]
-#[test]
-fn each_command_is_killed_and_run_again_to_its_end() {
+fn run_each_command(seed: u64) -> Result<Report, String> {
     let set = |servers: [u8; 3]| servers.into_iter().map(ServerId).collect::<ServerSet>();
     let mut data = Data::new(1, 6, false);
     data.script = vec![
@@ -49,11 +47,23 @@ fn each_command_is_killed_and_run_again_to_its_end() {
         datagram_bytes: 60_000,
         faults_for: millis(40_000),
         keys: false,
-        ..Scenario::of_seed(seeds::chosen(1).start).plan
+        ..Scenario::of_seed(seed).plan
     };
     let mut world = store::world(&plan, data);
-    world.run().unwrap_or_else(|failure| panic!("{failure}"));
-    assert_tries_everything(&world.workload_as::<store::Cluster>().counts());
+    let mut report = Report::default();
+    report.findings = world.run()?;
+    report.counts = world.workload_as::<store::Cluster>().counts();
+    Ok(report)
+}
+
+#[needs::long]
+#[test]
+fn each_command_is_killed_and_run_again_to_its_end() {
+    let mut sum = Report::default();
+    seeds::run(seeds::chosen(1), run_each_command).iter().for_each(|report| sum.add(report));
+    if seeds::are_representative() {
+        assert_tries_everything(&sum.counts);
+    }
 }
 
 #[needs::long]

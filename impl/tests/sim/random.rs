@@ -36,7 +36,7 @@ fn run_store(plan: &Plan) -> Result<Findings, String> {
     world.run()
 }
 
-/// Runs the plans of `count` seeds, unless others are chosen. Returns the sum of their findings if they are at least that many.
+/// Runs the plans of `count` seeds, unless others are chosen. Returns the sum of their findings if the seeds are representative.
 fn run_all(count: u64, plan: impl Fn(u64) -> Plan + Sync) -> Option<Findings> {
     let chosen = seeds::chosen(count);
     let is_one = chosen.end - chosen.start == 1;
@@ -61,7 +61,7 @@ fn run_all(count: u64, plan: impl Fn(u64) -> Plan + Sync) -> Option<Findings> {
     println!(
         "\n| {groups} | {runs} | {minutes} | {acknowledged} | {reads} | {payments} | {moves} | {founded} | {removed} | {silent_ms} |"
     );
-    (runs as u64 >= count).then_some(sum)
+    seeds::are_representative().then_some(sum)
 }
 
 #[needs::long]

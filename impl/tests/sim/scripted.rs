@@ -330,14 +330,15 @@ fn a_flapping_link_to_the_leader_raises_at_most_two_views_each_time_that_it_come
 #[needs::long]
 #[test]
 fn datagrams_that_come_again_minutes_late_change_nothing() {
-    let mut plan =
+    let plan =
         Plan { replay_within: millis(300_000), faults_for: millis(300_000), spares: 0, ..Plan::of_seed(2) };
-    for seed in super::seeds::chosen(1) {
+    super::seeds::run(super::seeds::chosen(1), |seed| {
         // Without snapshots, the restarts of so long a run would take most of the time.
-        plan = Plan { seed, servers: 3, loss_percent: 2, snapshot_slots: 200, ..plan };
-        let findings = plan.run().unwrap();
+        let findings =
+            Plan { seed, servers: 3, loss_percent: 2, snapshot_slots: 200, ..plan.clone() }.run()?;
         assert!(findings.faults.of(Fault::Replay) > 30, "{findings:?}");
-    }
+        Ok(())
+    });
 }
 
 /// A short run with frequent faults of every kind.

@@ -10,6 +10,7 @@ use leasehold_testkit::internal::world::{Faults, World};
 use spec::Role;
 
 use super::elections::replica;
+use super::seeds;
 
 fn follows(replica: &Replica) -> bool {
     matches!(replica.role(), Role::Follower)
@@ -85,13 +86,14 @@ fn flap_minority(seed: u64) -> usize {
 }
 
 #[test]
-fn a_flapping_minority_changes_no_leader_in_one_run() {
+fn in_one_run_a_flapping_minority_changes_no_leader() {
     flap_minority(0);
 }
 
 #[needs::long]
 #[test]
 fn a_flapping_minority_changes_no_leader() {
-    let changes: Vec<_> = super::seeds::chosen(6).map(flap_minority).collect();
-    assert!(changes.iter().sum::<usize>() >= changes.len(), "the leader was hardly refused: {changes:?}");
+    let changes = seeds::run(seeds::chosen(6), |seed| Ok(flap_minority(seed)));
+    let is_refused = changes.iter().sum::<usize>() >= changes.len();
+    assert!(is_refused || !seeds::are_representative(), "the leader was hardly refused: {changes:?}");
 }

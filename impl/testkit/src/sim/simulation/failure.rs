@@ -162,10 +162,8 @@ fn command(seed: Option<u64>) -> String {
     words.push("cargo test".into());
     words.extend(env::var("CARGO_PKG_NAME").map(|package| format!("-p {package}")));
     if let Some(test) = thread::current().name().filter(|&name| name != "main") {
-        words.push(format!("-- --exact {test}"));
-        if env::args_os().any(|argument| argument == "--ignored" || argument == "--include-ignored") {
-            words.push("--include-ignored".into());
-        }
+        // The test may be ignored in another build, or in another environment.
+        words.push(format!("-- --exact {test} --include-ignored"));
     }
     words.join(" ")
 }
