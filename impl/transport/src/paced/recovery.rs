@@ -223,7 +223,7 @@ impl Recovery {
             for place in end.saturating_sub(count.into())..end {
                 let Some(sent) = self.sent[place].take() else { continue };
                 if index == 0 && place + 1 == end {
-                    self.round_trip.note(now.saturating_sub(sent.at + control.delay), sent.was_loaded);
+                    self.round_trip.note((sent.at, now), control.delay, sent.was_loaded);
                 }
                 let number = self.first + place as u64;
                 if (self.reduced_before..self.limited_before).contains(&number)

@@ -23,6 +23,8 @@ pub(super) struct RoundTrip {
     recent: Option<[Duration; RECENT]>,
     /// The same for datagrams that met no queue of this sender's making.
     unloaded: [Duration; RECENT],
+    /// When a sample was last far above the recent ones.
+    jumped_at: Duration,
     /// How late datagrams have been that arrived after all (RFC 8985, section 6.2).
     reordering: Duration,
 }
@@ -34,13 +36,23 @@ impl Default for RoundTrip {
             variation: INITIAL / 2,
             recent: None,
             unloaded: [Duration::MAX; RECENT],
+            jumped_at: Duration::ZERO,
             reordering: Duration::ZERO,
         }
     }
 }
 
 impl RoundTrip {
-    pub(super) fn note(&mut self, sample: Duration, was_loaded: bool) {
+    /// Takes the sample of a datagram that was acknowledged `now`, after the peer had held the acknowledgement for `delay`.
+    pub(super) fn note(&mut self, (sent_at, now): (Duration, Duration), delay: Duration, was_loaded: bool) {
+        let sample = now.saturating_sub(sent_at + delay);
+        if self.recent().is_some_and(|recent| sample > 2 * recent + ACK_DELAY) {
+            // One pause of a process delays all datagrams that are in flight, so together they count as one sample.
+            if sent_at < self.jumped_at {
+                return;
+            }
+            self.jumped_at = now;
+        }
         let sample = sample.clamp(SAMPLE_MIN, SAMPLE_MAX);
         if let Some(recent) = &mut self.recent {
             self.variation = (3 * self.variation + self.smoothed.abs_diff(sample)) / 4;
