@@ -33,6 +33,7 @@ impl World {
             return "down".into();
         };
         let mut parts = vec![leads(replica), format!("promised {}", status.view)];
+        parts.push(format!("epoch {} {:?}", replica.epoch().name, replica.epoch().membership.voters));
         let shown = server.hardware.borrow().local_time();
         if let Some(grant) = replica.grant().filter(|grant| grant.until > shown) {
             parts.push(format!("granted {} for {} ms", grant.view, to_millis(grant.until - shown)));
