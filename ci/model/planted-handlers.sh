@@ -4,6 +4,7 @@
 #
 # A bug is a patch in ci/model/planted-handlers/. Its first line says what is wrong, and the one that begins with `Complaint:` has a regular
 # expression for what the check must say. `Check:` gives the check arguments, and `Exit:` another exit code: 0 for a change that is safe.
+# `Simulate:` has the arguments of `model simulate`, for a bug that the default check misses.
 # `Harm:` names a scope that `check --skip refinement` adds, and that must find the bug without refinement.
 #
 # ci/model/planted-handlers.sh NAME...: only these.
@@ -20,19 +21,19 @@ mkdir -p "$work/sources"
 # With new times, so that nothing is kept that was built with a patch.
 git ls-files -z | tar --create --null --files-from - | tar --extract --touch --directory "$work/sources"
 
-check() (cd "$work/sources" && cargo run --quiet --locked -p model --target-dir "$work/target" -- check "$@" --save "$work/runs" 2>&1)
+model() (cd "$work/sources" && cargo run --quiet --locked -p model --target-dir "$work/target" -- "$@" --save "$work/runs" 2>&1)
 
 missed=()
 for name in "${names[@]}"; do
     patch=ci/model/planted-handlers/$name.patch log=$work/$name.log code=0
     [[ -f $patch ]] || fail "there is no $patch"
-    read -ra arguments <<<"$(sed -n 's/^Check: //p' "$patch")"
+    read -ra arguments <<<"$(sed -n 's/^Check:/check/p; s/^Simulate:/simulate/p' "$patch")"
     expected=$(sed -n 's/^Exit: //p' "$patch")
     patch --quiet --directory "$work/sources" --strip 1 <"$patch"
-    check "${arguments[@]}" >"$log" || code=$?
+    model "${arguments[@]:-check}" >"$log" || code=$?
     harm=$(sed -n 's/^Harm: //p' "$patch")
     if [[ -n $harm ]]; then
-        check "$harm" --skip refinement >"$work/$name.harm.log" || true
+        model check "$harm" --skip refinement >"$work/$name.harm.log" || true
         grep -q BROKEN "$work/$name.harm.log" || missed+=("$work/$name.harm.log")
     fi
     patch --quiet --reverse --directory "$work/sources" --strip 1 <"$patch"
