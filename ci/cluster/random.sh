@@ -10,9 +10,8 @@
 #   ci/cluster/random.sh found                  whole clusters whose servers have one thing wrong, which so many seeds must find
 source "$(dirname "$0")/../env.sh"
 
-# Unlike a release, this build has the handlers' assertions, and notices overflows.
-tests() { cargo test "${OPTIMISED[@]}" --quiet --locked -p leasehold --test all "$@"; }
-model() { cargo run "${OPTIMISED[@]}" --quiet --locked -p model -- "$@"; }
+tests() { cargo test --profile soak --quiet --locked -p leasehold --test all "$@"; }
+model() { cargo run --quiet --locked -p model -- "$@"; }
 
 build() {
     tests --no-run
