@@ -126,7 +126,8 @@ impl Topology {
                 replica.is_some_and(|it| it.epoch().name == epoch && it.history().committed() > epoch);
             is_current
                 && replica.is_some_and(|it| survives_lost_disk(&it.epoch().membership))
-                && machine.hardware.borrow().is_whole_in(group)
+                // A learner has promised nothing, and so records no recovery.
+                && (!self.groups[&group].1.voters.contains(server) || machine.hardware.borrow().is_whole_in(group))
         };
         self.groups.iter().all(|(&group, (epoch, membership))| {
             membership.voters.len() >= VOTERS_MIN

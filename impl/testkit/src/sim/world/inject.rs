@@ -152,6 +152,10 @@ impl World {
     }
 
     pub(crate) fn may_lose_disk(&self, index: usize) -> bool {
+        // A server need not be whole in a group in which it has no vote, and only such a workload knows who votes where.
+        if let Some(may_lose) = self.workload.may_lose_a_disk(&self.servers) {
+            return may_lose;
+        }
         let are_whole = self.there().all(|other| other == index || self.servers[other].is_whole());
         self.servers.len() > 1 && are_whole && self.are_others_whole(index)
     }

@@ -133,14 +133,20 @@ impl Operator {
         let learner = self.spares.first().filter(|_| adds_learner);
         let percent =
             context.data.new_disks_percent * u64::from(!adds_learner && context.stage.get() == Stage::Faults);
-        if percent > 0 && self.old_disks.is_empty() && self.rng.percent(percent) {
+        if percent > 0
+            && self.old_disks.is_empty()
+            && topology.may_lose_a_disk(servers)
+            && self.rng.percent(percent)
+        {
             self.old_disks =
                 members(topology.first()).iter().filter(|_| self.rng.percent(OLD_DISK_PERCENT)).collect();
             self.disk_due_at = context.now.get();
         }
-        // One disk at a time, once all servers are whole. If they do not become so, the operator leaves that disk out.
-        let replaces_disk = !self.old_disks.is_empty()
-            && (topology.may_lose_a_disk(servers) || context.now.get() - self.disk_due_at > WHOLE_WITHIN.0);
+        // One disk at a time, once all servers are whole. If they do not become so, the operator leaves the disks as they are.
+        let replaces_disk = !self.old_disks.is_empty() && topology.may_lose_a_disk(servers);
+        if !replaces_disk && context.now.get() - self.disk_due_at > WHOLE_WITHIN.0 {
+            self.old_disks.clear();
+        }
         if replaces_disk {
             (self.disk_due_at, self.before_new_disk) = (context.now.get(), context.counts.borrow().clone());
             let replace = |server: ServerId| (context.now.get(), Chore::ReplaceDisk(server.0.into()));
