@@ -4,7 +4,7 @@
 #
 # A bug is a patch in ci/model/planted-handlers/. Its first line says what is wrong, and the one that begins with `Complaint:` has a regular
 # expression for what the check must say. `Check:` gives the check arguments, and `Exit:` another exit code: 0 for a change that is safe.
-# `Simulate:` has the arguments of `model simulate`, for a bug that the default check misses.
+# `Command:` has another command of `model`, for a bug that the default check misses.
 # `Harm:` names a scope that `check --skip refinement` adds, and that must find the bug without refinement.
 #
 # ci/model/planted-handlers.sh NAME...: only these.
@@ -27,7 +27,7 @@ missed=()
 for name in "${names[@]}"; do
     patch=ci/model/planted-handlers/$name.patch log=$work/$name.log code=0
     [[ -f $patch ]] || fail "there is no $patch"
-    read -ra arguments <<<"$(sed -n 's/^Check:/check/p; s/^Simulate:/simulate/p' "$patch")"
+    read -ra arguments <<<"$(sed -n 's/^Check:/check/p; s/^Command://p' "$patch")"
     expected=$(sed -n 's/^Exit: //p' "$patch")
     patch --quiet --directory "$work/sources" --strip 1 <"$patch"
     model "${arguments[@]:-check}" >"$log" || code=$?

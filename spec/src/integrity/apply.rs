@@ -22,7 +22,7 @@ pub struct Trust {
     origin: Option<u64>,
     /// An origin that the database may have stored. A crash must not make that one foreign.
     offered: Option<u64>,
-    /// This server's snapshots up to here are of a copy that was outvoted.
+    /// The snapshots up to here may be of a copy that was outvoted: this server's own, or the merged order's checkpoints.
     wrong_up_to: Slot,
     /// The state machine's version, and the slot after which the database's results are of that version.
     version: u32,
@@ -169,7 +169,7 @@ pub enum RestorePlan {
     All,
     /// Only its position, results and hash. The database has all of its updates.
     Head,
-    /// Nothing: the state machine has passed it, or its database may be ahead of the cluster.
+    /// Nothing: the state machine has passed it, it may be wrong, or the database may be ahead of the cluster.
     Nothing,
 }
 
@@ -250,7 +250,12 @@ impl Applier {
             }
         }
         trust.inherited.take_if(|_| on_disk.max(directory.snapshot) == Slot::NONE);
-        trust.wrong_up_to = trust.wrong_up_to.min(directory.snapshot);
+        // Any executor may have written a checkpoint of the merged order, before its mistake showed. So only a checkpoint that has all
+        // of a discarded database's updates may replace that database.
+        let before_database = Slot(on_disk.0.saturating_sub(1));
+        let suspect_up_to =
+            if directory.snapshot > Slot::NONE { directory.snapshot } else { before_database };
+        trust.wrong_up_to = trust.wrong_up_to.min(suspect_up_to);
         let is_snapshot_wrong = Slot::NONE < directory.snapshot && directory.snapshot == trust.wrong_up_to;
         Self {
             trust,
@@ -396,7 +401,8 @@ impl Applier {
 
     /// What to take from the snapshot up to `slot`.
     pub fn plan_restore(&self, slot: Slot, last_update: Slot) -> RestorePlan {
-        if self.refusal.is_some() || self.position >= Some(slot) || self.may_be_ahead_of(slot) {
+        let is_too_old = self.position >= Some(slot) || self.lacks_state && !self.resumes_from(slot);
+        if self.refusal.is_some() || is_too_old {
             RestorePlan::Nothing
         } else if !self.lacks_state && self.on_disk() > Slot::NONE && self.on_disk() >= last_update {
             RestorePlan::Head
@@ -514,5 +520,18 @@ mod tests {
             applier.on_compared(&copies);
             assert_eq!(applier.admits(Slot(100)), admits);
         }
+    }
+
+    #[test]
+    fn a_discarded_database_is_replaced_by_no_checkpoint_from_before_its_last_update() {
+        let plans = |trust| {
+            let opened = MachineInfo { applied: Some(Slot(13)), ..MachineInfo::default() };
+            let directory = StoredTrust { trust, is_new: true, ..StoredTrust::default() };
+            let mut applier = Applier::start(directory, opened, || true);
+            applier.on_log_end(Slot(13));
+            [10, 13].map(|slot| applier.plan_restore(Slot(slot), Slot(slot)))
+        };
+        assert_eq!(plans(Trust::default().discarded()), [RestorePlan::Nothing, RestorePlan::All]);
+        assert_eq!(plans(Trust::default()), [RestorePlan::All; 2], "it is only older than its directory");
     }
 }

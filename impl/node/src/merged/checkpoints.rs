@@ -50,7 +50,7 @@ pub(super) struct Checkpoints {
     /// Where the last was begun here. After a failure, the next waits as long as after a success.
     tried: Position,
     upload: Option<Upload>,
-    /// Whether an executor can do nothing until there is one.
+    /// Whether an executor can do nothing until there is a new one.
     pub(super) is_wanted: bool,
 }
 
@@ -87,10 +87,8 @@ impl Checkpoints {
             (position.applied.saturating_sub(last.applied), position.bytes().saturating_sub(last.bytes()));
         let state = latest.map_or(0, |it| it.bytes).min(executor.state_bytes().unwrap_or(u64::MAX));
         let is_far = updates >= self.policy.slots || bytes > self.policy.bytes / PER_SNAPSHOT;
-        if self.upload.is_some()
-            || !(is_far || self.is_wanted && updates > 0)
-            || bytes < UPDATES_PER_STATE * state
-        {
+        let is_due = is_far && bytes >= UPDATES_PER_STATE * state || self.is_wanted && updates > 0;
+        if self.upload.is_some() || !is_due {
             return;
         }
         self.tried = position;

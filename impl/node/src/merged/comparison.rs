@@ -25,17 +25,18 @@ const CHECKS_MAX: usize = 64;
 pub(super) struct Inbox {
     /// Each with what its sender has inherited.
     notes: VecDeque<(Slot, Note, u64)>,
-    /// Whether an executor has asked for the first checkpoint.
-    pub(super) wants_checkpoint: bool,
+    /// If an executor has asked for a checkpoint: [how far the latest one was](super::stream::Stream::checkpointed) at that time.
+    pub(super) wants_checkpoint_after: Option<u64>,
     has_gap: bool,
 }
 
 impl Inbox {
-    pub(super) fn push(&mut self, slot: Slot, entry: &Entry) {
+    pub(super) fn push(&mut self, slot: Slot, entry: &Entry, checkpointed: u64) {
         let (note, inherited) = match *entry {
             Entry::Note(note) => (note, 0),
             Entry::InheritedNote(note, inherited) => (note, inherited),
-            _ => return self.wants_checkpoint |= *entry == Entry::CheckpointWanted,
+            Entry::CheckpointWanted => return self.wants_checkpoint_after = Some(checkpointed),
+            _ => return,
         };
         if self.notes.len() == NOTES_MAX {
             self.notes.pop_front();

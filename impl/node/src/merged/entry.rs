@@ -34,7 +34,7 @@ pub(super) enum Entry {
     Note(Note),
     /// Likewise, from an executor whose state up to this slot is another's. Earlier releases do not count its hash.
     InheritedNote(Note, u64),
-    /// Likewise. An executor lacks a state, and there is no checkpoint.
+    /// Likewise. An executor lacks a state, and no checkpoint will do.
     CheckpointWanted,
 }
 

@@ -232,6 +232,11 @@ impl Executor {
         })
     }
 
+    /// Whether the latest checkpoint may replace the machine's state.
+    pub(super) fn can_restore(&self, first: &Stream) -> bool {
+        first.checkpoint.as_ref().is_some_and(|it| self.plan_restore(it.position()) == RestorePlan::All)
+    }
+
     fn plan_restore(&self, checkpoint: &Position) -> RestorePlan {
         self.applier.plan_restore(Slot(checkpoint.applied), Slot(checkpoint.applied))
     }

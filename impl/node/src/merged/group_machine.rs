@@ -70,7 +70,8 @@ impl<M: StateMachine> StateMachine for GroupMachine<M> {
             return encode(&reply);
         }
         if let (GROUP, Some(entry)) = (self.group, decode(update)) {
-            lock(&self.shared).inbox.push(slot, &entry);
+            let Shared { streams, inbox, .. } = &mut *lock(&self.shared);
+            inbox.push(slot, &entry, streams[0].checkpointed());
         }
         USE_MERGED_CLIENT.into()
     }

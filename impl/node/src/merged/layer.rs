@@ -233,7 +233,7 @@ impl<M: StateMachine> Layer<M> {
         compared.map_err(|(_, diverged)| diverged)?;
         check_applier(&executor.applier)?;
         self.start.get_or_insert_default().poll(server, &streams[0], executor, now);
-        self.checkpoints.is_wanted = inbox.wants_checkpoint && streams[0].checkpoint.is_none();
+        self.checkpoints.is_wanted = inbox.wants_checkpoint_after == Some(streams[0].checkpointed());
         executor.follow_up(spawn)?;
         self.alarms.extend(self.watch.of_machine(executor, now));
         let doubt = Doubt::of(&executor.applier);

@@ -20,7 +20,7 @@ pub(super) struct Start {
 }
 
 impl Start {
-    /// Asks where the log ends, and then for a checkpoint if the machine needs one and there is none.
+    /// Asks where the log ends, and then for a checkpoint if the machine needs one and none will do.
     pub(super) fn poll(
         &mut self,
         server: &mut dyn Groups,
@@ -38,7 +38,7 @@ impl Start {
         let is_wanted = executor.applier.wanted_snapshot().is_some_and(|least| executor.applied() >= least.0);
         if !self.knows_end {
             self.request = Request::ask(server, GROUP, &Question::Turns);
-        } else if is_wanted && first.checkpoint.is_none() && self.ask_at <= Some(now) {
+        } else if is_wanted && !executor.can_restore(first) && self.ask_at <= Some(now) {
             self.ask_at = Some(now + ASK_EVERY);
             self.request = Request::propose(server, GROUP, encode(&Entry::CheckpointWanted));
         }

@@ -121,6 +121,11 @@ impl Stream {
         })
     }
 
+    /// How many bytes of all streams the latest checkpoint covers.
+    pub(super) fn checkpointed(&self) -> u64 {
+        self.checkpoint.as_ref().map_or(0, |it| it.position().bytes())
+    }
+
     fn add_part(&mut self, id: &UploadId, offset: u64, part: Payload, is_last: bool) -> Reply {
         let is_newer = self.checkpoint.as_ref().is_none_or(|it| it.position().bytes() < id.position.bytes());
         if offset == 0 && is_newer {

@@ -82,6 +82,25 @@ fn status_names_a_dispute_and_resolve_ends_it_without_a_third_server() {
     }
 }
 
+/// The checkpoint and the log after it give another state than the trusted one, as they do if the wrong copy wrote that checkpoint.
+#[needs::long]
+#[test]
+fn after_resolve_a_discarded_executor_gets_the_trusted_state_and_not_an_earlier_checkpoint() {
+    let mut all = Counters::two_of_three(2, EMPTY, 10);
+    let checkpoints = || (0..2).map(|id| all.knobs[&id].calls("snapshot")).sum::<u64>();
+    all.add_until("a checkpoint is complete", || checkpoints() > 1);
+    all.knobs[&1].error.store(1_000_000, SeqCst);
+    let _pending = [0, 1].map(|id| all.nodes[&id].propose(""));
+    wait_until("both raise an alarm", || (0..2).all(|id| all.knobs[&id].was_told("differ")));
+    all.nodes.clear();
+    all.resolve(0, "1").assert_says(0, &["discards"]);
+    all.resolve(1, "1").assert_says(0, &["keeps its state"]);
+    (0..2).for_each(|id| all.start(id));
+    let value = wait_for("an answer", || all.nodes[&0].read("").wait().ok());
+    let count: u64 = str::from_utf8(&value).unwrap().split(' ').next().unwrap().parse().unwrap();
+    assert!(count > 1_000_000, "{count}");
+}
+
 #[needs::long]
 #[test]
 fn a_dead_server_is_replaced_in_a_dispute_and_the_new_one_decides() {
