@@ -1,7 +1,7 @@
 //! The course of a run: faults at random, their end, and the operator's remedies if reads do not return by themselves.
 
 use spec::internal::apply::Trust;
-use spec::{Change, Command, Durable, Epoch, Input, Membership, ServerSet, Slot};
+use spec::{Change, Command, Durable, Epoch, Input, Membership, ServerId, ServerSet, Slot};
 
 use super::disk::Disk;
 use super::machine::{Machine, State};
@@ -269,9 +269,33 @@ impl Cluster {
                 .oracle
                 .fail("two right copies run and have applied every update, but no read returns");
         }
-        let Some(&trusted) = current.first() else { return };
+        // As the manual says, the operator prefers a copy that does not lag.
+        let applied =
+            |it: &&ServerId| self.servers[usize::from(it.0)].process.as_ref().map(|it| it.replica.applied());
+        let Some(&trusted) = current.iter().rev().max_by_key(applied) else { return };
+        // A wrong copy that has not compared yet begins a new dispute, which the operator ends in the same way.
+        let mut discarded = ServerSet::EMPTY;
+        loop {
+            discarded = discarded.union(self.resolve(trusted));
+            if self.do_reads_return() {
+                return;
+            }
+            let is_new =
+                |it: &Server| it.id != trusted && !discarded.contains(it.id) && it.start_at < i64::MAX;
+            if !self.servers.iter().any(|it| is_new(it) && it.disk.trust.dispute().is_some()) {
+                return self
+                    .around
+                    .oracle
+                    .fail("no read returns, even after the operator has named the right copy");
+            }
+        }
+    }
+
+    /// Returns the servers whose copies are discarded.
+    fn resolve(&mut self, trusted: ServerId) -> ServerSet {
         self.around.oracle.tell(format!("the operator runs `resolve --trust {trusted}`"));
         self.around.oracle.reached.insert(RESOLVES);
+        let mut discarded = ServerSet::EMPTY;
         for server in self.servers.iter_mut().filter(|it| it.start_at < i64::MAX) {
             server.stop(&mut self.around);
             server.start_at = self.around.now + 3;
@@ -280,10 +304,9 @@ impl Cluster {
                 *trust = trust.kept(images.keys().next_back().copied().unwrap_or_default());
             } else if trust.dispute().is_some() {
                 *trust = trust.discarded();
+                discarded.insert(server.id);
             }
         }
-        if !self.do_reads_return() {
-            self.around.oracle.fail("no read returns, even after the operator has named the right copy");
-        }
+        discarded
     }
 }

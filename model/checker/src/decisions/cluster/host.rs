@@ -266,6 +266,12 @@ impl Host {
         self.copies.set_others(members);
     }
 
+    /// A removed server gets no hashes, and is asked for no snapshot.
+    pub(super) fn send_to_members(&self, packet: &Packet, around: &mut Surroundings) {
+        let others = around.others(self.sender.server).intersection(self.members);
+        others.iter().for_each(|to| around.send(self.sender, to, packet.clone()));
+    }
+
     pub(super) fn on_peer_start(&mut self, peer: ServerId) {
         self.hashes.claims.iter_mut().for_each(|(_, claims)| _ = claims.remove(&peer));
     }
@@ -281,7 +287,7 @@ impl Host {
         let inherited = if around.variant.is(HEIR_IS_WITNESS) { 0 } else { self.copies.inherited() };
         for &range in self.hashes.claims.keys() {
             if let Some((_, hash)) = self.hashes.own(range, self.copies.dispute()) {
-                around.broadcast(self.sender, &Packet::Hash(range, Claim { hash, inherited }));
+                self.send_to_members(&Packet::Hash(range, Claim { hash, inherited }), around);
             }
         }
     }

@@ -218,6 +218,12 @@ impl Server {
         process.take_snapshot(&self.machine, &mut self.disk, around);
         if (around.now + 5 * i64::from(self.id.0)) % HEARTBEAT == 0 {
             process.send_heartbeat(around);
+            // A checkpoint is an entry of the log, so no server that follows the log misses it.
+            if let Some((from, image)) =
+                around.checkpoint.clone().filter(|it| it.1.protocol.slot <= process.replica.applied())
+            {
+                process.on_snapshot(from, image, &self.machine, &mut self.disk, around);
+            }
             if let Some(change) = change_of_disks(&Paxos, &process.replica) {
                 let change = Change { nonce: around.now.unsigned_abs(), ..change };
                 process.give(Input::Submit(Command::Change(change.into())), around);
@@ -288,7 +294,7 @@ impl Process {
         around.broadcast(self.sender, &Packet::Heartbeat { applied: applier.position(), doubt, votes });
         self.host.send_hashes(base, around);
         if let Some(least) = applier.wanted_snapshot() {
-            around.broadcast(self.sender, &Packet::SnapshotAsk(least.max(base.next())));
+            self.host.send_to_members(&Packet::SnapshotAsk(least.max(base.next())), around);
         }
         if applier.needs_log_end() {
             around.broadcast(self.sender, &Packet::IndexAsk(self.sender.start));
@@ -344,6 +350,7 @@ impl Process {
                     .oracle
                     .tell(format!("server {} writes a checkpoint of slot {slot}", self.sender.server));
                 around.broadcast(self.sender, &Packet::Snapshot(Box::new(image.clone())));
+                around.checkpoint = Some((self.sender.server, image.clone()));
             }
             self.install(image, disk, around);
         }

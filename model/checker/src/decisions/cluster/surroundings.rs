@@ -5,6 +5,7 @@ use std::fmt::{self, Display, Formatter};
 use spec::{ServerId, ServerSet};
 
 use super::TERM;
+use super::machine::Image;
 use super::oracle::Oracle;
 use super::packet::{Packet, Sender};
 use super::provenance::Provenance;
@@ -29,6 +30,8 @@ pub(super) struct Surroundings {
     pub(super) now: i64,
     pub(super) random: Random,
     /// What each tick draws from.
+    /// The latest checkpoint of the merged order, and who wrote it.
+    pub(super) checkpoint: Option<(ServerId, Image)>,
     seed: u64,
     /// A fault has its time as its key, and an update the negative time.
     pub(super) choices: Choices,
@@ -60,6 +63,7 @@ impl Surroundings {
             setting,
             variant,
             now: 0,
+            checkpoint: None,
             seed: random.below(usize::MAX) as u64,
             choices,
             random,
