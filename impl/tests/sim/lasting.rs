@@ -12,8 +12,10 @@ use leasehold_testkit::internal::workloads::machine::traffic::Traffic;
 use leasehold_testkit::internal::world::Faults;
 use leasehold_testkit::internal::world::World;
 use leasehold_testkit::internal::world::lasting::Lasting;
-use spec::{Slot, Span};
+use leasehold_testkit::internal::world::workload::Pace;
+use spec::{Role, Slot, Span};
 
+use super::elections::replica;
 use super::scripted::{calm, calmed, run_until};
 
 const STATE_BYTES: usize = 100_000;
@@ -40,16 +42,16 @@ impl StateMachine for Large {
     }
 }
 
+fn plan(servers: u8) -> Plan {
+    Plan { servers, clients: 4, keys: false, datagram_bytes: 60_000, snapshot_slots: 100_000, ..calm(0).plan }
+}
+
 /// Healthy servers that have taken snapshots. All groups but the first are idle.
 pub(super) fn loaded(servers: u8, groups: u16) -> World {
-    let plan = Plan {
-        servers,
-        clients: 4,
-        keys: false,
-        datagram_bytes: 60_000,
-        snapshot_slots: 100_000,
-        ..calm(0).plan
-    };
+    loaded_with(plan(servers), groups)
+}
+
+fn loaded_with(plan: Plan, groups: u16) -> World {
     let subject =
         Subject { updates: Some(Box::new(ledger::update)), ..Subject::new(|| Large(Ledger::new(false))) };
     let mut world = calmed(Traffic::world(&plan, Faults::default(), &Rc::new(subject), None));
@@ -109,6 +111,29 @@ fn the_majority_goes_on_whichever_fault_the_leader_or_a_follower_keeps() {
             let server = if is_leader { world.leader.unwrap() } else { follower(&world) };
             assert!(last(&mut world, &[(server, fault)], 7_000) > 0, "{fault:?}");
             come_to_rest(&mut world);
+        }
+    }
+}
+
+/// The paths have small windows when the long updates come. With three groups, the slow server is the home of the first.
+#[needs::long]
+#[test]
+fn a_leader_with_slow_links_hands_over_within_the_budget_and_gets_no_group_back() {
+    for (groups, delay) in [(1, millis(120)), (3, millis(200))] {
+        let mut world = loaded_with(Plan { datagram_bytes: 256, ..plan(3) }, groups);
+        run_until(&mut world, 9_000);
+        let slow = world.leader.unwrap();
+        let own = world.addresses[slow];
+        for other in world.addresses.clone().into_iter().filter(|&it| it != own) {
+            world.links.lasting.extend([((own, other), Some(delay)), ((other, own), Some(delay))]);
+        }
+        world.workload.set_pace(Pace::Steady(400_000, millis(300)), world.now);
+        run_until(&mut world, 10_000);
+        world.workload.set_pace(Pace::Usual, world.now);
+        for ms in (11_000..22_000).step_by(100) {
+            run_until(&mut world, ms);
+            let leads = matches!(replica(&world, slow).unwrap().role(), Role::Leading(_));
+            assert!(!leads, "the slow server leads at {ms} ms, with {groups} groups");
         }
     }
 }

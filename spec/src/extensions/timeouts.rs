@@ -28,6 +28,23 @@ const WITHOUT_END: Span = Span(1 << 60);
 const FORWARD_DOUBLINGS_MAX: u8 = 2;
 /// The wait of a server that is catching up, in intervals. Its requests are probably chosen, in slots that it has yet to learn.
 const FORWARD_INTERVALS_BEHIND: i64 = 32;
+/// A leader that has handed over for slow links does so again only after so many timely renewals. Its own proposals may have filled
+/// the links, and then they fill the next leader's too.
+const RENEWALS_BETWEEN_HANDOVERS: u32 = 1024;
+
+/// A server, a peer that it hears, and the round trip between them.
+pub type Link = (ServerId, ServerId, Span);
+
+/// What a leader counts at its renewals, to notice that its links are slow.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
+pub struct Stall {
+    /// The view and its first free slot when the count began. The count begins anew once all slots before that one are committed.
+    since: Option<(View, Slot)>,
+    renewals: u32,
+    /// The round of the last renewal.
+    round: u64,
+    until_next_handover: u32,
+}
 
 /// The last repetition of a server's forwarded requests.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -68,6 +85,12 @@ pub struct Delays {
     pub advancing: ServerSet,
     /// The members that are out of this server's reach, and that one of its peers hears.
     pub heard_elsewhere: ServerSet,
+    /// Between all servers, as they have last reported them.
+    pub links: Vec<Link>,
+    /// See [`stall`].
+    pub stall: Stall,
+    /// How long a proposal may wait for a leader's slow links, if another leader would be faster.
+    pub stall_max: Span,
     /// See [`forwarded`].
     pub forwarded: Option<Forwarded>,
     /// Whether this server is catching up.
@@ -95,6 +118,8 @@ pub enum Verdict {
     PutOff(Span, Span),
     /// Call [`renew`] with this patience.
     Renew(Span),
+    /// Transfer leadership to this voter.
+    HandOver(ServerId),
 }
 
 /// Decides on a timeout.
@@ -102,6 +127,9 @@ pub fn decide(replica: &Replica<impl Value, impl Rules>, timer: Timer, delays: &
     let config = replica.config();
     match (timer, replica.role()) {
         (Timer::Renew, Role::Leading(leading)) => {
+            if let Some(voter) = faster_voter(replica, delays) {
+                return Verdict::HandOver(voter);
+            }
             let sync = |it: &Reachable| {
                 let is_own = it.server == config.me;
                 if is_own && may_hold_up_others(replica, delays) { delays.finished_sync } else { it.sync }
@@ -177,6 +205,81 @@ pub fn next_at_retry(
     }
 }
 
+/// What to report as [`Delays::stall`] from this timeout on.
+pub fn stall(replica: &Replica<impl Value, impl Rules>, timer: Timer, delays: &Delays) -> Stall {
+    let (Timer::Renew, Role::Leading(leading)) = (timer, replica.role()) else { return delays.stall };
+    let Stall { renewals, until_next_handover, .. } = delays.stall;
+    let round = replica.rules().next_round(leading.lease.requested);
+    if faster_voter(replica, delays).is_some() {
+        Stall { until_next_handover: RENEWALS_BETWEEN_HANDOVERS, ..Stall::default() }
+    } else if is_stalled(replica, delays.stall) {
+        Stall { renewals: renewals.saturating_add(1), round, ..delays.stall }
+    } else {
+        let until_next_handover = until_next_handover.saturating_sub(1);
+        Stall { since: Some((leading.view, leading.next)), renewals: 1, round, until_next_handover }
+    }
+}
+
+fn is_stalled(replica: &Replica<impl Value, impl Rules>, stall: Stall) -> bool {
+    let awaited = replica.history().committed().next();
+    stall.since.is_some_and(|(view, next)| view == replica.durable().attempted && awaited < next)
+}
+
+/// The voter that is to take over from a leader with slow links: a proposal has waited too long, the last renewal has no
+/// answer yet, and that voter has a near quorum without the leader. Patience would let the leader's lease hold that quorum up.
+fn faster_voter(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> Option<ServerId> {
+    let (Role::Leading(leading), config, stall) = (replica.role(), replica.config(), delays.stall) else {
+        return None;
+    };
+    let is_slow = is_stalled(replica, stall)
+        && config.renew_interval.times(stall.renewals.into()) >= delays.stall_max
+        && leading.lease.confirmed < stall.round;
+    if !is_slow || stall.until_next_handover > 0 {
+        return None;
+    }
+    let others = other_voters(replica, delays, working(replica, delays));
+    others.iter().find(|&voter| has_near_quorum(replica, voter, others, &delays.links))
+}
+
+/// Whether a leader may give its place to `voter` only to spread the load. Not if that would slow the group down.
+pub fn may_rebalance(replica: &Replica<impl Value, impl Rules>, voter: ServerId, links: &[Link]) -> bool {
+    let is_near = |server| has_near_quorum(replica, server, replica.epoch().membership.voters, links);
+    is_near(voter) || !is_near(replica.config().me)
+}
+
+/// Whether a server reaches a quorum of both phases among `voters` within a renewal interval.
+fn has_near_quorum(
+    replica: &Replica<impl Value, impl Rules>,
+    server: ServerId,
+    voters: ServerSet,
+    links: &[Link],
+) -> bool {
+    let hears = |one, other| {
+        links.iter().any(|it| (it.0, it.1) == (one, other) && it.2 <= replica.config().renew_interval)
+    };
+    is_quorum_of_both_phases(
+        replica,
+        voters.iter().filter(|&it| it == server || hears(server, it) && hears(it, server)).collect(),
+    )
+}
+
+fn is_quorum_of_both_phases(replica: &Replica<impl Value, impl Rules>, servers: ServerSet) -> bool {
+    let membership = &replica.epoch().membership;
+    [Phase::One, Phase::Two].iter().all(|&phase| replica.rules().is_quorum(membership, phase, servers))
+}
+
+/// The reachable members whose disks do not hang.
+fn working(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> ServerSet {
+    delays.reachable.iter().filter(|it| !is_hung(replica, it.sync)).map(|it| it.server).collect()
+}
+
+/// The voters among `servers`, apart from this one and those that are catching up.
+fn other_voters(replica: &Replica<impl Value, impl Rules>, delays: &Delays, servers: ServerSet) -> ServerSet {
+    let mut others = servers.intersection(replica.epoch().membership.voters).without(delays.catching_up);
+    others.remove(replica.config().me);
+    others
+}
+
 /// The timeout of [`Timer::Renew`] for a leader that allows answers so much time, in place of one term.
 pub fn renew<V: Value>(
     replica: &mut Replica<V, impl Rules>,
@@ -218,16 +321,12 @@ fn awaits_catch_up(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -
         return false;
     };
     let Some(next) = leading.proposals.get(&replica.history().committed().next()) else { return false };
-    let is_quorum = |phase, servers| replica.rules().is_quorum(membership, phase, servers);
-    let working: ServerSet =
-        delays.reachable.iter().filter(|it| !is_hung(replica, it.sync)).map(|it| it.server).collect();
-    let mut others =
-        working.union(delays.heard_elsewhere).intersection(membership.voters).without(delays.catching_up);
-    others.remove(replica.config().me);
+    let working = working(replica, delays);
+    let others = other_voters(replica, delays, working.union(delays.heard_elsewhere));
     let lagging = delays.catching_up.intersection(working);
     let awaited = if others.is_empty() { lagging } else { lagging.intersection(delays.advancing) };
-    is_quorum(Phase::Two, next.votes.union(awaited))
-        && !(is_quorum(Phase::One, others) && is_quorum(Phase::Two, others))
+    replica.rules().is_quorum(membership, Phase::Two, next.votes.union(awaited))
+        && !is_quorum_of_both_phases(replica, others)
 }
 
 /// Whether a leader is to resign, given the peers by whose clocks its own has stopped. Its timers would then repeat nothing and notice
@@ -241,11 +340,10 @@ pub fn resigns_for_clock(replica: &Replica<impl Value, impl Rules>, outrun_by: S
 /// allows only for its last finished sync, or its lease would keep that quorum from electing for as long as its disk hangs. With no
 /// allowance at all, a slow server that every quorum needs would be elected and resign for ever.
 fn may_hold_up_others(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> bool {
-    let membership = &replica.epoch().membership;
-    let mut others = membership.voters;
+    let mut others = replica.epoch().membership.voters;
     others.remove(replica.config().me);
     others.iter().any(|voter| delays.reachable.iter().all(|it| it.server != voter))
-        && [Phase::One, Phase::Two].iter().all(|&phase| replica.rules().is_quorum(membership, phase, others))
+        && is_quorum_of_both_phases(replica, others)
 }
 
 fn awaits_leader(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> bool {
@@ -445,5 +543,32 @@ mod tests {
         assert!(!keeps_its_view(5, (5, 2), &delays), "servers 1, 3 and 4 have room");
         assert!(!keeps_its_view(5, (3, 2), &Delays { heard_elsewhere: set(&[3, 4]), ..delays.clone() }));
         assert!(keeps_its_view(5, (3, 2), &Delays { heard_elsewhere: set(&[3]), ..delays }));
+    }
+
+    /// The renewals, from the first on, at which a leader whose proposal gets no vote is to hand over. It stays all the same.
+    fn handovers(round_trip_of_others: Span, are_renewals_answered: bool) -> Vec<u64> {
+        let mut replica = leader(with_leases());
+        replica.submit(open(1), &mut Effects::new());
+        let links = [(OTHER, THIRD, round_trip_of_others), (THIRD, OTHER, round_trip_of_others)].into();
+        let mut delays = Delays { links, stall_max: Span(32), ..with_syncs(&[0, 0, 0]) };
+        let hands_over = |&round: &u64| {
+            let verdict = decide(&replica, Timer::Renew, &delays);
+            delays.stall = stall(&replica, Timer::Renew, &delays);
+            super::renew(&mut replica, WITHOUT_END, NOW, &mut Effects::new());
+            let grant = Message::Grant { view: MINE, round, committed: Slot::NONE };
+            for from in [ME, OTHER].into_iter().filter(|_| are_renewals_answered) {
+                give(&mut replica, from, grant.clone());
+            }
+            verdict == Verdict::HandOver(OTHER)
+        };
+        (2..200).filter(hands_over).collect()
+    }
+
+    #[test]
+    fn a_stalled_leader_hands_over_once_if_its_renewals_are_late_and_the_others_are_near() {
+        let limit = with_leases().renew_interval;
+        assert_eq!(handovers(limit, false).len(), 1);
+        assert_eq!(handovers(limit, true), []);
+        assert_eq!(handovers(Span(limit.0 + 1), false), []);
     }
 }

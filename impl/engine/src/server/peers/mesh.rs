@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use spec::internal::timeouts::Link;
 use spec::{Config, LocalTime, ServerId, ServerSet, Span};
 
 use super::timeliness::{Round, Timeliness};
@@ -39,6 +40,12 @@ impl Mesh {
 
     pub(crate) fn all(&self) -> &Paths {
         &self.all
+    }
+
+    /// The paths that work and are measured.
+    pub(crate) fn links(&self) -> Vec<Link> {
+        let heard = self.all.incoming.iter().filter(|it| it.is_heard);
+        heard.filter_map(|it| Some((it.to, it.from, it.round_trip?))).collect()
     }
 
     /// The sender and the receiver of each broken path.

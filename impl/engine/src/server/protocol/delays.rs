@@ -3,7 +3,7 @@
 use leasehold_transport::Network;
 use leasehold_transport::internal::Key;
 use litemap::LiteMap;
-use spec::internal::timeouts::Forwarded;
+use spec::internal::timeouts::{Forwarded, Stall};
 use spec::{LocalTime, Message, Role, ServerId, ServerSet, Slot, Span};
 
 use crate::clock::millis;
@@ -45,6 +45,7 @@ pub(crate) struct InTransit {
     proposal: Option<(Key, ServerSet)>,
     pub(crate) next_at_retry: Option<Slot>,
     pub(crate) forwarded: Option<Forwarded>,
+    pub(crate) stall: Stall,
 }
 
 impl InTransit {

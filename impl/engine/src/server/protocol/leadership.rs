@@ -4,6 +4,7 @@
 use leasehold_transport::Network;
 use litemap::LiteMap;
 use spec::internal::handover::{self, Handover};
+use spec::internal::timeouts;
 use spec::{Command, Input, LocalTime, ServerId, ServerSet, Span};
 
 use crate::clock::{Clock, millis};
@@ -16,7 +17,7 @@ use crate::wire::Answer;
 /// How long a home server must be ready before it gets the leadership back, so that a flapping server does not lead.
 const HOME_AFTER: Span = millis(5_000);
 
-/// How long calls may wait for a leader's state machine: half the fault budget.
+/// How long calls may wait for a leader's state machine, or proposals for its slow links: half the fault budget.
 pub const HUNG_AFTER: Span = millis(1_000);
 
 /// Spreads leadership over the servers. Each group has a home server, determined by its id. Any other leader hands over once the
@@ -40,7 +41,12 @@ impl Leadership {
         // A window of long values can take many seconds on a slow path, and a new leader serves nobody until it has them.
         let receiving: ServerSet = core.mesh.all().transfers.iter().map(|it| it.to).collect();
         for id in core.groups.hosted_ids() {
-            let home = core.roster(id).and_then(|roster| roster.waiting_home());
+            let home = core.roster(id).and_then(|roster| {
+                let is_near = |&home: &ServerId| {
+                    timeouts::may_rebalance(&roster.group.replica, home, &core.mesh.links())
+                };
+                roster.waiting_home().filter(is_near)
+            });
             let Some(home) = home.filter(|&home| !receiving.contains(home)) else { continue };
             let since = before.get(&id).copied().unwrap_or(now);
             if now < since + HOME_AFTER {

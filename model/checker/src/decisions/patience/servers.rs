@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use litemap::LiteMap;
-use spec::internal::timeouts::{self, Delays, Forwarded, Reachable, Verdict};
+use spec::internal::timeouts::{self, Delays, Forwarded, Reachable, Stall, Verdict};
 use spec::{
     Command, Config, Delivery, Effect, Input, Message, Outcome, Role, ServerId, ServerSet, Slot, Span, Timer,
     View,
@@ -19,6 +19,9 @@ use crate::scope::Value;
 pub(super) const TERM: i64 = 24;
 /// As in a server with the default lease.
 const REPORT_AGE_MAX: Span = Span(TERM * 12 / 5);
+const STALL_MAX: Span = Span(4 * TERM);
+/// The latency and the transfer time of a server's links after [`Fault::Slow`].
+pub(super) const SLOW: (i64, i64) = (TERM / 2, 8 * TERM);
 const SERVERS: [ServerId; 3] = [ServerId(0), ServerId(1), ServerId(2)];
 
 /// With three renewals in a term, and with one in each tick.
@@ -42,6 +45,8 @@ pub(super) struct Setting {
     pub(super) is_lossy: bool,
     /// Whether requests reach a follower, and the first two copies that it forwards are lost.
     pub(super) is_forwarded: bool,
+    /// Whether it is the leader's own load that makes links slow, so that every leader has [slow](SLOW) ones.
+    pub(super) is_congested: bool,
 }
 
 /// Which facts the handlers are told.
@@ -57,6 +62,9 @@ pub(super) struct Reported {
     pub(super) skipped: bool,
     pub(super) finished_syncs: bool,
     pub(super) hung_voters: bool,
+    pub(super) links: bool,
+    pub(super) handovers: bool,
+    pub(super) slow_homes: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -69,6 +77,8 @@ pub(super) enum Fault {
     Hung,
     /// At the same time, the link to the next server is cut.
     HungAndCut,
+    /// Its links become [slow](SLOW).
+    Slow,
 }
 
 #[derive(Clone, Default)]
@@ -82,6 +92,7 @@ struct Server {
     answers: (u32, u32),
     next_at_retry: Option<Slot>,
     forwarded: Option<Forwarded>,
+    stall: Stall,
     /// How often each request was forwarded, by its nonce.
     copies: LiteMap<u64, u32>,
     /// The proposals of which a copy was lost.
@@ -103,7 +114,7 @@ impl Servers {
         let Setting { syncs, latency, transfer, renewals, .. } = setting;
         let judging = Judging { rules: Default::default(), skipped: &[], shows_states: false };
         let mut cluster = Cluster::new(&CONFIGS[usize::from(renewals == TERM)], judging, Random::new(0, 0));
-        cluster.steady = Some(Steady { syncs: syncs.into(), latency, transfer });
+        cluster.steady = Some(Steady { syncs: syncs.into(), latency, transfer, slow: None });
         cluster.start();
         Self {
             setting,
@@ -143,6 +154,8 @@ impl Servers {
         if fault == Fault::Dead {
             self.cluster.lose_messages_of(server);
             self.give(server, Event::Cut { outwards: true, until: FOR_GOOD });
+        } else if fault == Fault::Slow {
+            self.slow_down(server);
         } else if fault == Fault::Restart {
             self.setting.syncs = [0; 3];
             self.cluster.steady.iter_mut().for_each(|it| it.syncs.fill(0));
@@ -151,6 +164,15 @@ impl Servers {
             (self.at(server).last_sync, self.at(server).next_at_retry) = (0, None);
             self.give(server, Event::Restart);
         }
+    }
+
+    fn slow_down(&mut self, server: ServerId) {
+        self.cluster.steady.iter_mut().for_each(|it| it.slow = Some((server, SLOW.0, SLOW.1)));
+    }
+
+    /// The latency and the transfer time between two servers.
+    fn link(&self, one: ServerId, other: ServerId) -> (i64, i64) {
+        self.cluster.steady.as_ref().map_or((0, 0), |it| it.link(one, other))
     }
 
     /// Twice in a term, a leader gets a request and a read.
@@ -168,6 +190,7 @@ impl Servers {
             }
             self.cluster.now = until;
             for me in SERVERS {
+                self.rebalance(me);
                 let (replica, nonce) = (self.cluster.replica(me), until.unsigned_abs());
                 if matches!(replica.role(), Role::Leading(_))
                     && replica.waiting().count() < 2
@@ -225,19 +248,22 @@ impl Servers {
     }
 
     fn facts(&self, me: ServerId, armed_for: i64) -> Delays {
-        let (latency, reported, in_touch) = (self.setting.latency, self.reported, self.in_touch(me));
+        let (reported, in_touch) = (self.reported, self.in_touch(me));
+        let round_trip =
+            |one, other| Span(2 * self.link(one, other).0 * i64::from(reported.round_trips && one != other));
+        let links_of = |one| self.in_touch(one).iter().map(move |other| (one, other, round_trip(one, other)));
         let reachable = in_touch.iter().map(|server| {
             let is_idle = self.cluster.is_flushed(server) && !self.is_hung(server) && reported.idle_disks;
             let synced_at = self.servers[usize::from(server.0)].synced_at;
             Reachable {
                 server,
-                round_trip: Span(2 * latency * i64::from(reported.round_trips && server != me)),
+                round_trip: round_trip(me, server),
                 sync: self.sync(server),
                 disk_idle_for: Span((self.cluster.now - synced_at) * i64::from(is_idle)),
             }
         });
         let last_sync = Span(self.servers[usize::from(me.0)].last_sync * i64::from(reported.syncs));
-        let sent = || self.cluster.sent_by(me).filter(|it| self.setting.transfer > 0 && has_value(it.1));
+        let sent = || self.cluster.sent_by(me).filter(|it| self.link(me, it.0).1 > 0 && has_value(it.1));
         let proposals = sent().filter(|it| reported.proposals && matches!(it.1, Message::Propose { .. }));
         let promises = sent().filter(|it| reported.promises && matches!(it.1, Message::Promise { .. }));
         Delays {
@@ -247,6 +273,9 @@ impl Servers {
             skipped: if reported.skipped { self.skipped(me) } else { ServerSet::EMPTY },
             catching_up: self.behind(me),
             forwarded: self.servers[usize::from(me.0)].forwarded,
+            links: in_touch.iter().filter(|_| reported.links).flat_map(links_of).collect(),
+            stall: self.servers[usize::from(me.0)].stall,
+            stall_max: STALL_MAX,
             report_age_max: REPORT_AGE_MAX,
             proposal_arrives_at: in_touch.intersection(proposals.map(|it| it.0).collect()),
             promise_silent_for: promises
@@ -267,18 +296,49 @@ impl Servers {
         let server = &mut self.servers[usize::from(me.0)];
         server.next_at_retry = timeouts::next_at_retry(replica, timer, &facts);
         server.forwarded = timeouts::forwarded(replica, timer, &facts);
+        server.stall = timeouts::stall(replica, timer, &facts);
         match timeouts::decide(replica, timer, &facts) {
             Verdict::Expire => self.give(me, Event::Input(Input::Timeout(timer))),
             Verdict::PutOff(after, spread) => {
                 _ = server.put_off.insert(self.cluster.arm(me, timer, after, spread), armed_for);
             }
             Verdict::Renew(patience) => self.cluster.renew(me, patience),
+            Verdict::HandOver(voter) => {
+                if !self.reported.handovers {
+                    server.stall = Stall::default();
+                }
+                self.hand_over(me, voter);
+            }
+        }
+    }
+
+    fn hand_over(&mut self, me: ServerId, to: ServerId) {
+        self.give(me, Event::Input(Input::Resign));
+        self.cluster.schedule(self.cluster.now + self.link(me, to).0, to, Event::Input(Input::Campaign));
+    }
+
+    /// The slow server is the group's home, to which any other leader would give way.
+    fn rebalance(&mut self, me: ServerId) {
+        let replica = self.cluster.replica(me);
+        if let (Some((home, Fault::Slow)), Role::Leading(_)) = (self.fault, replica.role())
+            && home != me
+            && !self.setting.is_congested
+            && (timeouts::may_rebalance(replica, home, &self.facts(me, 0).links) || !self.reported.slow_homes)
+        {
+            self.hand_over(me, home);
         }
     }
 
     fn give(&mut self, me: ServerId, event: Event) {
         if matches!(event, Event::Flush) {
             self.at(me).synced_at = self.cluster.now;
+        }
+        // The promise that elects a leader also releases its first proposals.
+        if self.setting.is_congested
+            && matches!(event, Event::Input(Input::Receive { message: Message::Promise { .. }, .. }))
+            && matches!(self.cluster.replica(me).role(), Role::Preparing(_))
+        {
+            self.slow_down(me);
         }
         for effect in self.cluster.take(self.cluster.now, me, event).effects {
             match effect {
