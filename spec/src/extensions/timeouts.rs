@@ -568,7 +568,7 @@ mod tests {
     fn a_stalled_leader_hands_over_once_if_its_renewals_are_late_and_the_others_are_near() {
         let limit = with_leases().renew_interval;
         assert_eq!(handovers(limit, false).len(), 1);
-        assert_eq!(handovers(limit, true), []);
-        assert_eq!(handovers(Span(limit.0 + 1), false), []);
+        assert!(handovers(limit, true).is_empty());
+        assert!(handovers(Span(limit.0 + 1), false).is_empty());
     }
 }
