@@ -11,7 +11,7 @@ use leasehold_testkit::internal::workloads::machine::subject::Subject;
 use leasehold_testkit::internal::workloads::merged::Merged;
 use leasehold_testkit::internal::world::Faults;
 
-use super::scripted::calmed;
+use super::scripted::{calm, calmed, run_until};
 use super::{disputes, machines, seeds};
 
 /// One seed in so many has a plan of Leasehold's own, which is harsher and far slower than the kit's.
@@ -132,6 +132,26 @@ fn a_miscounting_executor_halts_and_nobody_restores_its_state() {
         (0..plan.servers.into()).for_each(|server| world.end(server, Fault::Kill, millis(100)));
         world.run()
     });
+}
+
+/// The other copy of the dispute is gone, and no copy reaches the end of its range.
+#[needs::long]
+#[test]
+fn the_program_of_a_disputed_executor_gets_its_answers_from_the_others() {
+    let subject =
+        Rc::new(Subject { updates: Some(Box::new(ledger::update)), ..Subject::new(|| Ledger::new(false)) });
+    let plan = Plan { clients: 1, faults_for: millis(1_000), ..calm(0).plan };
+    let mut world = calmed(Merged::world(&plan, 3, Faults::default(), &subject, None));
+    let merged = world.workload_as_mut::<Merged>();
+    (merged.first_executor, merged.slow) = (0, None);
+    run_until(&mut world, 1_000);
+    world.end(0, Fault::Kill, millis(100));
+    let trust = "[merged]\ndatabase = \"own\"\nwrong_up_to = 0\nversion = 0\nversion_since = 0\n\
+                 dispute = { with = 128, agreed = 0, range = { from = 0, to = 1000000 } }\n";
+    world.servers[0].hardware.borrow_mut().trust = Some(trust.into());
+    run_until(&mut world, 8_000);
+    world.run().unwrap_or_else(|failure| panic!("{failure}"));
+    assert!(world.servers[0].hardware.borrow().trust.as_ref().unwrap().contains("dispute"));
 }
 
 #[needs::long]

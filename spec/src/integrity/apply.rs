@@ -384,8 +384,9 @@ impl Applier {
 
     /// Whether another copy's snapshot may come in. It must not replace a disputed state, which may be the only right one.
     pub fn admits(&self, slot: Slot) -> bool {
+        let in_database = self.on_disk.map_or(Slot::NONE, |at_start| at_start.max(self.position()));
         let is_at_stake =
-            |it: Dispute| slot.0 > it.agreed && (it.hash.is_some() || self.on_disk().0 > it.agreed);
+            |it: Dispute| slot.0 > it.agreed && (it.hash.is_some() || in_database.0 > it.agreed);
         !self.may_be_ahead_of(slot) && !self.trust.dispute.is_some_and(is_at_stake)
     }
 

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use leasehold_engine::internal::USE_MERGED_CLIENT;
 use leasehold_engine::state_machine::{Frozen, Loader, NotASnapshot, StateMachine};
 use leasehold_engine::wire::GROUP;
-use spec::Slot;
+use spec::{LocalTime, Slot};
 
 use super::comparison::Inbox;
 use super::entry::{Entry, Question, Reply, decode, encode};
@@ -79,6 +79,11 @@ impl<M: StateMachine> StateMachine for GroupMachine<M> {
     fn query(&self, query: &[u8]) -> Vec<u8> {
         let reply = decode(query).map(|question| lock(&self.shared).answer(self.group, &question));
         reply.map_or_else(|| USE_MERGED_CLIENT.into(), |reply| encode(&reply))
+    }
+
+    /// Answers depend on the server, as the time does. An executor that is in doubt must get the leader's answers, and not its own.
+    fn takes_note_of_time(&mut self, _: LocalTime) -> bool {
+        true
     }
 
     fn needs_operator(&self, update: &[u8]) -> bool {

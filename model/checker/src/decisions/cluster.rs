@@ -1,7 +1,8 @@
 //! Sampled runs of three or five whole servers: a real replica, a disk, a state machine, and the small handlers between them.
 //!
-//! Servers crash between any two inputs, are cut off, are recovered, and find another cluster's database. State machines hang, one
-//! of them miscounts once, and one query is slow. The members change, and datagrams are lost, late or repeated.
+//! Servers crash between any two inputs, or all at once in a dispute. They are cut off, are recovered, and find another cluster's
+//! database. State machines hang, one of them miscounts once, and one query is slow. The members change, and datagrams are lost, late
+//! or repeated.
 //! Then the faults end, except that one server may stay dead or hung, and reads must return.
 //! The oracle judges by the values that were really chosen, and calls no handler.
 //!

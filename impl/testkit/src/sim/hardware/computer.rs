@@ -78,7 +78,7 @@ pub struct Hardware {
     pub(crate) settings: Option<Settings>,
     pub(super) starts: Vec<(u64, u64)>,
     pub lineage: Option<u64>,
-    pub(super) trust: Option<String>,
+    pub trust: Option<String>,
     /// The sync in flight: its number of records and its completion time.
     pub(super) syncing: Option<(usize, i64)>,
     /// The number of records ever made durable on this disk.

@@ -61,9 +61,11 @@ impl Cluster {
             }
             self.tick();
             self.salvage(server);
+            self.fail_power_in_dispute();
         }
         self.end_faults();
         self.demand_reads();
+        self.demand_end_of_disputes();
         if self.around.random.one_in(32) {
             self.demand_rest();
         }
@@ -176,6 +178,17 @@ impl Cluster {
         around.oracle.tell(format!("server {id} {what}"));
     }
 
+    /// Now and then all servers crash together while one is in a dispute. Each then has only what it has stored.
+    fn fail_power_in_dispute(&mut self) {
+        let around = &mut self.around;
+        let is_disputed = |it: &Server| it.process.is_some() && it.disk.trust.dispute().is_some();
+        if self.servers.iter().any(is_disputed) && around.random.one_in(16) && around.choices.take(around.now)
+        {
+            around.oracle.tell("the power fails at all servers".into());
+            self.servers.iter_mut().for_each(|server| server.stop(around));
+        }
+    }
+
     /// Shows the oracle the snapshot from which a salvage of a server's disk would begin. A checkpoint is no one server's.
     fn salvage(&mut self, id: usize) {
         let (Server { id, disk, process, .. }, around) = (&self.servers[id], &mut self.around);
@@ -230,6 +243,23 @@ impl Cluster {
         if self.servers.iter().any(|it| it.restless_at + 4 * TERM > self.around.now) {
             self.around.oracle.fail("leaders hand over or probe without end");
         }
+    }
+
+    /// Once all copies are right, and each has computed the result that was wrong, nothing is left to dispute.
+    fn demand_end_of_disputes(&mut self) {
+        let is_needless = |it: &Self| {
+            !it.around.setting.has_database
+                && !it.around.oracle.is_mistake_skipped
+                && it.right_copies().count() == it.servers.len()
+                && it.servers.iter().any(|server| server.disk.trust.dispute().is_some())
+        };
+        for _ in 0..PATIENCE {
+            if !is_needless(self) {
+                return;
+            }
+            self.tick();
+        }
+        self.around.oracle.fail("all copies are right and run, but a dispute goes on");
     }
 
     fn do_reads_return(&mut self) -> bool {

@@ -210,6 +210,7 @@ impl Host {
                 (machine.state, machine.results) = (image.state, LiteMap::new());
             }
         }
+        around.oracle.on_restore(slot);
         self.applier.on_snapshot(slot, image.last_update);
         self.hashes.restore(slot.0, image.hash, self.copies.dispute());
         if !around.setting.is_merged {

@@ -38,6 +38,8 @@ pub(super) struct Oracle {
     mistake: Option<Slot>,
     pub(super) tainted: ServerSet,
     masked_to: Slot,
+    /// Whether a copy has restored a snapshot from after the mistake, and so has no result of that slot.
+    pub(super) is_mistake_skipped: bool,
     /// The servers that need not be witnesses, and the right ones that have seen another agree since the mistake.
     pub(super) no_witnesses: ServerSet,
     seconded: ServerSet,
@@ -211,6 +213,10 @@ impl Oracle {
             self.reached.insert(SPREADS);
             self.tainted.insert(server);
         }
+    }
+
+    pub(super) fn on_restore(&mut self, slot: Slot) {
+        self.is_mistake_skipped |= self.mistake.is_some_and(|it| it <= slot);
     }
 
     pub(super) fn on_miscount(&mut self, server: ServerId, slot: Slot) {

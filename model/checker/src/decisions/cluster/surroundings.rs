@@ -29,9 +29,9 @@ pub(super) struct Surroundings {
     pub(super) variant: Variant,
     pub(super) now: i64,
     pub(super) random: Random,
-    /// What each tick draws from.
     /// The latest checkpoint of the merged order, and who wrote it.
     pub(super) checkpoint: Option<(ServerId, Image)>,
+    /// What each tick draws from.
     seed: u64,
     /// A fault has its time as its key, and an update the negative time.
     pub(super) choices: Choices,
