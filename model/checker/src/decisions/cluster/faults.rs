@@ -10,6 +10,8 @@ use super::server::{Process, Server};
 use super::{Cluster, RECOVER_FORGETS, SALVAGE_TRUSTS_ALL, TERM};
 
 const FAULTS_FOR: i64 = 16 * TERM;
+/// A run has a fault in one of so many ticks.
+const ODDS: [usize; 3] = [25, 50, 100];
 /// The time in which reads must return.
 const PATIENCE: i64 = 30 * TERM;
 const FOREIGN_ORIGIN: u64 = u64::MAX;
@@ -44,7 +46,7 @@ impl Cluster {
         let random = &mut self.around.random;
         // Each run has only some kinds of fault, so that those meet often.
         let faults: Vec<_> = FAULTS.into_iter().filter(|_| random.one_in(3)).chain([Fault::Crash]).collect();
-        let (odds, miscount_at) = (random.pick(&[25, 50, 100]), random.time_up_to(FAULTS_FOR));
+        let (odds, miscount_at) = (random.pick(&ODDS), random.time_up_to(FAULTS_FOR));
         let slow_read_at = random.time_up_to(4 * FAULTS_FOR);
         while self.around.now < FAULTS_FOR {
             let server = self.around.random.below(self.servers.len());
@@ -61,7 +63,10 @@ impl Cluster {
             }
             self.tick();
             self.salvage(server);
-            self.fail_power_in_dispute();
+            // The other runs have disputes that last.
+            if odds == ODDS[0] {
+                self.fail_power_in_dispute();
+            }
         }
         self.end_faults();
         self.demand_reads();
