@@ -32,7 +32,7 @@ use crate::step::calls::guarded_in;
 use clients::Clients;
 pub(super) use identity::{FENCING, LINEAGE};
 use server::Server;
-use surroundings::Surroundings;
+use surroundings::{SECOND_TAKE, Surroundings};
 
 pub(super) const DECISION: Decision = Decision {
     name: "cluster",
@@ -128,12 +128,17 @@ fn sample(task: Task<'_>, runs: usize, probes: &[&'static str], run: fn(&mut Clu
     if let Some(sample) = task.only {
         return told(sample.clone(), 1);
     }
-    for (taken, number) in (0..runs).zip(0..) {
+    for (taken, mut number) in (0..runs).zip(0..) {
         if let Some(reason) = task.must_end(0) {
             return SearchResult { incomplete: Some(reason), ..after(taken) };
         }
-        let Surroundings { oracle, choices, .. } = take(task.seed, number, None);
-        unreached.retain(|probe| !oracle.reached.contains(probe));
+        let mut around = take(task.seed, number, None);
+        unreached.retain(|probe| !around.oracle.reached.contains(probe));
+        if around.has_disputed && around.oracle.violation.is_none() {
+            number += SECOND_TAKE;
+            around = take(task.seed, number, None);
+        }
+        let Surroundings { oracle, choices, .. } = around;
         if let Some((fault, steps)) = oracle.violation {
             let kept = shorten(choices.taken, |kept| {
                 let Surroundings { oracle, choices, .. } = take(task.seed, number, Some(kept));

@@ -10,8 +10,6 @@ use super::server::{Process, Server};
 use super::{Cluster, RECOVER_FORGETS, SALVAGE_TRUSTS_ALL, TERM};
 
 const FAULTS_FOR: i64 = 16 * TERM;
-/// A run has a fault in one of so many ticks.
-const ODDS: [usize; 3] = [25, 50, 100];
 /// The time in which reads must return.
 const PATIENCE: i64 = 30 * TERM;
 const FOREIGN_ORIGIN: u64 = u64::MAX;
@@ -46,7 +44,7 @@ impl Cluster {
         let random = &mut self.around.random;
         // Each run has only some kinds of fault, so that those meet often.
         let faults: Vec<_> = FAULTS.into_iter().filter(|_| random.one_in(3)).chain([Fault::Crash]).collect();
-        let (odds, miscount_at) = (random.pick(&ODDS), random.time_up_to(FAULTS_FOR));
+        let (odds, miscount_at) = (random.pick(&[25, 50, 100]), random.time_up_to(FAULTS_FOR));
         let slow_read_at = random.time_up_to(4 * FAULTS_FOR);
         while self.around.now < FAULTS_FOR {
             let server = self.around.random.below(self.servers.len());
@@ -63,10 +61,7 @@ impl Cluster {
             }
             self.tick();
             self.salvage(server);
-            // The other runs have disputes that last.
-            if odds == ODDS[0] {
-                self.fail_power_in_dispute();
-            }
+            self.fail_power_in_dispute();
         }
         self.end_faults();
         self.demand_reads();
@@ -187,7 +182,12 @@ impl Cluster {
     fn fail_power_in_dispute(&mut self) {
         let around = &mut self.around;
         let is_disputed = |it: &Server| it.process.is_some() && it.disk.trust.dispute().is_some();
-        if self.servers.iter().any(is_disputed) && around.random.one_in(16) && around.choices.take(around.now)
+        let is_any_disputed = self.servers.iter().any(is_disputed);
+        around.has_disputed |= is_any_disputed;
+        if is_any_disputed
+            && around.fails_power
+            && around.random.one_in(16)
+            && around.choices.take(around.now)
         {
             around.oracle.tell("the power fails at all servers".into());
             self.servers.iter_mut().for_each(|server| server.stop(around));

@@ -13,6 +13,9 @@ use crate::decisions::world::Variant;
 use crate::random::Random;
 use crate::shorten::Choices;
 
+/// Is added to the number of a run for its second take.
+pub(super) const SECOND_TAKE: u64 = 1_000_000;
+
 #[derive(Clone, Copy)]
 pub(super) struct Setting {
     pub(super) servers: u8,
@@ -43,12 +46,15 @@ pub(super) struct Surroundings {
     pub(super) is_lossy: bool,
     /// A server that hears nobody and is not heard, and until when.
     pub(super) cut: Option<(ServerId, i64)>,
+    /// A run with a dispute is taken a second time, and then the power fails during that dispute.
+    pub(super) has_disputed: bool,
+    pub(super) fails_power: bool,
     in_flight: Vec<(i64, (Sender, ServerId, Packet))>,
 }
 
 impl Surroundings {
     pub(super) fn new((seed, number): (u64, u64), variant: Variant, choices: Choices) -> Self {
-        let mut random = Random::new(seed, number);
+        let (mut random, fails_power) = (Random::new(seed, number % SECOND_TAKE), number >= SECOND_TAKE);
         let has_database = !random.one_in(3);
         let setting = Setting {
             servers: random.pick(&[3, 3, 3, 5]),
@@ -72,6 +78,8 @@ impl Surroundings {
             provenance: Provenance::default(),
             sessions_from: 0,
             cut: None,
+            has_disputed: false,
+            fails_power,
             in_flight: Vec::new(),
         }
     }
