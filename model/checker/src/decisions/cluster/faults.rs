@@ -187,7 +187,7 @@ impl Cluster {
         if is_any_disputed
             && around.fails_power
             && around.random.one_in(16)
-            && around.choices.take(around.now)
+            && around.choices.take(FAULTS_FOR + around.now)
         {
             around.oracle.tell("the power fails at all servers".into());
             self.servers.iter_mut().for_each(|server| server.stop(around));

@@ -36,7 +36,7 @@ pub(super) struct Surroundings {
     pub(super) checkpoint: Option<(ServerId, Image)>,
     /// What each tick draws from.
     seed: u64,
-    /// A fault has its time as its key, and an update the negative time.
+    /// A fault has its time as its key, a power failure that time after the end of the faults, and an update the negative time.
     pub(super) choices: Choices,
     pub(super) oracle: Oracle,
     pub(super) provenance: Provenance,
