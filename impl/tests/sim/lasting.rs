@@ -48,13 +48,13 @@ fn plan(servers: u8) -> Plan {
 
 /// Healthy servers that have taken snapshots. All groups but the first are idle.
 pub(super) fn loaded(servers: u8, groups: u16) -> World {
-    loaded_with(plan(servers), groups)
+    loaded_with(&plan(servers), groups)
 }
 
-fn loaded_with(plan: Plan, groups: u16) -> World {
+fn loaded_with(plan: &Plan, groups: u16) -> World {
     let subject =
         Subject { updates: Some(Box::new(ledger::update)), ..Subject::new(|| Large(Ledger::new(false))) };
-    let mut world = calmed(Traffic::world(&plan, Faults::default(), &Rc::new(subject), None));
+    let mut world = calmed(Traffic::world(plan, Faults::default(), &Rc::new(subject), None));
     (world.layout.groups, world.snapshot_bytes) = (groups, INTERVAL_BYTES);
     world.heal();
     run_until(&mut world, 2_000);
@@ -120,7 +120,7 @@ fn the_majority_goes_on_whichever_fault_the_leader_or_a_follower_keeps() {
 #[test]
 fn a_leader_with_slow_links_hands_over_within_the_budget_and_gets_no_group_back() {
     for (groups, delay) in [(1, millis(120)), (3, millis(200))] {
-        let mut world = loaded_with(Plan { datagram_bytes: 256, ..plan(3) }, groups);
+        let mut world = loaded_with(&Plan { datagram_bytes: 256, ..plan(3) }, groups);
         run_until(&mut world, 9_000);
         let slow = world.leader.unwrap();
         let own = world.addresses[slow];

@@ -118,18 +118,13 @@ pub enum Verdict {
     PutOff(Span, Span),
     /// Call [`renew`] with this patience.
     Renew(Span),
-    /// Transfer leadership to this voter.
-    HandOver(ServerId),
 }
 
-/// Decides on a timeout.
+/// Decides on a timeout, unless a [`faster_voter`] is to take over.
 pub fn decide(replica: &Replica<impl Value, impl Rules>, timer: Timer, delays: &Delays) -> Verdict {
     let config = replica.config();
     match (timer, replica.role()) {
         (Timer::Renew, Role::Leading(leading)) => {
-            if let Some(voter) = faster_voter(replica, delays) {
-                return Verdict::HandOver(voter);
-            }
             let sync = |it: &Reachable| {
                 let is_own = it.server == config.me;
                 if is_own && may_hold_up_others(replica, delays) { delays.finished_sync } else { it.sync }
@@ -210,7 +205,7 @@ pub fn stall(replica: &Replica<impl Value, impl Rules>, timer: Timer, delays: &D
     let (Timer::Renew, Role::Leading(leading)) = (timer, replica.role()) else { return delays.stall };
     let Stall { renewals, until_next_handover, .. } = delays.stall;
     let round = replica.rules().next_round(leading.lease.requested);
-    if faster_voter(replica, delays).is_some() {
+    if faster_voter(replica, timer, delays).is_some() {
         Stall { until_next_handover: RENEWALS_BETWEEN_HANDOVERS, ..Stall::default() }
     } else if is_stalled(replica, delays.stall) {
         Stall { renewals: renewals.saturating_add(1), round, ..delays.stall }
@@ -227,10 +222,13 @@ fn is_stalled(replica: &Replica<impl Value, impl Rules>, stall: Stall) -> bool {
 
 /// The voter that is to take over from a leader with slow links: a proposal has waited too long, the last renewal has no
 /// answer yet, and that voter has a near quorum without the leader. Patience would let the leader's lease hold that quorum up.
-fn faster_voter(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> Option<ServerId> {
-    let (Role::Leading(leading), config, stall) = (replica.role(), replica.config(), delays.stall) else {
-        return None;
-    };
+pub fn faster_voter(
+    replica: &Replica<impl Value, impl Rules>,
+    timer: Timer,
+    delays: &Delays,
+) -> Option<ServerId> {
+    let (Timer::Renew, Role::Leading(leading)) = (timer, replica.role()) else { return None };
+    let (config, stall) = (replica.config(), delays.stall);
     let is_slow = is_stalled(replica, stall)
         && config.renew_interval.times(stall.renewals.into()) >= delays.stall_max
         && leading.lease.confirmed < stall.round;
@@ -552,14 +550,14 @@ mod tests {
         let links = [(OTHER, THIRD, round_trip_of_others), (THIRD, OTHER, round_trip_of_others)].into();
         let mut delays = Delays { links, stall_max: Span(32), ..with_syncs(&[0, 0, 0]) };
         let hands_over = |&round: &u64| {
-            let verdict = decide(&replica, Timer::Renew, &delays);
+            let voter = faster_voter(&replica, Timer::Renew, &delays);
             delays.stall = stall(&replica, Timer::Renew, &delays);
             super::renew(&mut replica, WITHOUT_END, NOW, &mut Effects::new());
             let grant = Message::Grant { view: MINE, round, committed: Slot::NONE };
             for from in [ME, OTHER].into_iter().filter(|_| are_renewals_answered) {
                 give(&mut replica, from, grant.clone());
             }
-            verdict == Verdict::HandOver(OTHER)
+            voter == Some(OTHER)
         };
         (2..200).filter(hands_over).collect()
     }

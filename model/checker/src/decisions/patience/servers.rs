@@ -297,18 +297,18 @@ impl Servers {
         server.next_at_retry = timeouts::next_at_retry(replica, timer, &facts);
         server.forwarded = timeouts::forwarded(replica, timer, &facts);
         server.stall = timeouts::stall(replica, timer, &facts);
+        if let Some(voter) = timeouts::faster_voter(replica, timer, &facts) {
+            if !self.reported.handovers {
+                server.stall = Stall::default();
+            }
+            return self.hand_over(me, voter);
+        }
         match timeouts::decide(replica, timer, &facts) {
             Verdict::Expire => self.give(me, Event::Input(Input::Timeout(timer))),
             Verdict::PutOff(after, spread) => {
                 _ = server.put_off.insert(self.cluster.arm(me, timer, after, spread), armed_for);
             }
             Verdict::Renew(patience) => self.cluster.renew(me, patience),
-            Verdict::HandOver(voter) => {
-                if !self.reported.handovers {
-                    server.stall = Stall::default();
-                }
-                self.hand_over(me, voter);
-            }
         }
     }
 
