@@ -13,7 +13,7 @@ use crate::peer_message::AddedMessage;
 use crate::server::core::Core;
 use crate::server::peers::endpoint::Endpoint;
 use crate::server::protocol::delays::BELIEVED_FOR;
-use crate::server::protocol::leadership::HUNG_AFTER;
+use crate::server::protocol::delays::HUNG_AFTER;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
 use crate::wire::{Answer, Ask, Request, Response};

@@ -17,6 +17,8 @@ use crate::server::peers::endpoint::Endpoint;
 pub(crate) const HEARD_WITHIN: Span = millis(600);
 /// News that a peer repeats with each heartbeat is believed for so long, which allows for some loss.
 pub(crate) const BELIEVED_FOR: Span = millis(1_000);
+/// How long calls may wait for a leader's state machine, or proposals for its slow links: half the fault budget.
+pub const HUNG_AFTER: Span = millis(1_000);
 /// Is added to each round trip, which is measured without the time that either process waits for a processor.
 pub(crate) const SCHEDULING: Span = millis(10);
 

@@ -1,5 +1,5 @@
-//! Transfer of leadership: on request, before a stop, from a state machine that hangs or is in doubt, and to spread the groups'
-//! leaders over the servers.
+//! Transfer of leadership: on request, before a stop, from a state machine that hangs or is in doubt, from slow links, and to spread
+//! the groups' leaders over the servers.
 
 use leasehold_transport::Network;
 use litemap::LiteMap;
@@ -7,6 +7,7 @@ use spec::internal::handover::{self, Handover};
 use spec::internal::timeouts;
 use spec::{Command, Input, LocalTime, ServerId, ServerSet, Span};
 
+use super::delays::HUNG_AFTER;
 use crate::clock::{Clock, millis};
 use crate::peer_message::PeerMessage;
 use crate::server::core::Core;
@@ -16,9 +17,6 @@ use crate::wire::Answer;
 
 /// How long a home server must be ready before it gets the leadership back, so that a flapping server does not lead.
 const HOME_AFTER: Span = millis(5_000);
-
-/// How long calls may wait for a leader's state machine, or proposals for its slow links: half the fault budget.
-pub const HUNG_AFTER: Span = millis(1_000);
 
 /// Spreads leadership over the servers. Each group has a home server, determined by its id. Any other leader hands over once the
 /// home server has been back for a while and has almost caught up.
@@ -122,9 +120,18 @@ pub(crate) fn transfer(
 pub(crate) fn resign(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
     for id in core.groups.hosted_ids() {
         let successor = core.roster(id).and_then(|roster| roster.successor());
-        if !successor.is_some_and(|to| transfer(core, id, to)) {
-            core.input(id, Input::Resign);
-        }
+        give_up(core, id, successor);
     }
     core.flush();
+}
+
+/// Ends this server's leadership of one group, by a transfer if that is possible.
+pub(crate) fn give_up(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    group: u16,
+    successor: Option<ServerId>,
+) {
+    if !successor.is_some_and(|to| transfer(core, group, to)) {
+        core.input(group, Input::Resign);
+    }
 }
