@@ -543,7 +543,7 @@ mod tests {
         assert!(keeps_its_view(5, (3, 2), &Delays { heard_elsewhere: set(&[3]), ..delays }));
     }
 
-    /// The renewals, from the first on, at which a leader whose proposal gets no vote is to hand over. It stays all the same.
+    /// The renewals at which a leader whose proposal gets no vote is to hand over. It stays all the same.
     fn handovers(round_trip_of_others: Span, are_renewals_answered: bool) -> Vec<u64> {
         let mut replica = leader(with_leases());
         replica.submit(open(1), &mut Effects::new());
@@ -559,7 +559,7 @@ mod tests {
             }
             voter == Some(OTHER)
         };
-        (2..200).filter(hands_over).collect()
+        (1..200).filter(hands_over).collect()
     }
 
     #[test]
