@@ -250,12 +250,7 @@ impl Applier {
             }
         }
         trust.inherited.take_if(|_| on_disk.max(directory.snapshot) == Slot::NONE);
-        // Any executor may have written a checkpoint of the merged order, before its mistake showed. So only a checkpoint that has all
-        // of a discarded database's updates may replace that database.
-        let before_database = Slot(on_disk.0.saturating_sub(1));
-        let suspect_up_to =
-            if directory.snapshot > Slot::NONE { directory.snapshot } else { before_database };
-        trust.wrong_up_to = trust.wrong_up_to.min(suspect_up_to);
+        trust.wrong_up_to = trust.wrong_up_to.min(directory.snapshot);
         let is_snapshot_wrong = Slot::NONE < directory.snapshot && directory.snapshot == trust.wrong_up_to;
         Self {
             trust,
@@ -267,6 +262,23 @@ impl Applier {
             chosen: directory.committed,
             refusal,
             unbound: opened.applied.and(trust.offered.or(trust.origin)),
+        }
+    }
+
+    /// For the merged order, right after a start from `directory`. Any executor may have written a checkpoint before its mistake
+    /// showed, so a discarded database is replaced only by a checkpoint after [the latest](Self::on_latest_checkpoint).
+    #[must_use]
+    pub fn with_checkpoints(mut self, directory: StoredTrust) -> Self {
+        if self.lacks_state {
+            self.trust.wrong_up_to = directory.trust.wrong_up_to;
+        }
+        self
+    }
+
+    /// At some moment since the start, this was the latest checkpoint of the merged order.
+    pub fn on_latest_checkpoint(&mut self, slot: Slot) {
+        if self.lacks_state && self.trust.wrong_up_to == LATEST {
+            self.trust.wrong_up_to = slot;
         }
     }
 
@@ -369,7 +381,7 @@ impl Applier {
     /// is thus refused, and not overwritten.
     pub fn wanted_snapshot(&self) -> Option<Slot> {
         (self.lacks_state && self.refusal.is_none())
-            .then(|| self.on_disk().max(self.trust.wrong_up_to.next()))
+            .then(|| self.on_disk().max(Slot(self.trust.wrong_up_to.0.saturating_add(1))))
     }
 
     /// Whether the database waits to be replaced, and may yet turn out to be [ahead of the cluster](Self::on_log_end).
@@ -524,15 +536,20 @@ mod tests {
     }
 
     #[test]
-    fn a_discarded_database_is_replaced_by_no_checkpoint_from_before_its_last_update() {
-        let plans = |trust| {
-            let opened = MachineInfo { applied: Some(Slot(13)), ..MachineInfo::default() };
+    fn a_discarded_database_is_replaced_by_no_checkpoint_from_before_its_start() {
+        let replacing = |trust, latest: Option<u64>| {
+            let opened = MachineInfo { applied: Some(Slot(9)), ..MachineInfo::default() };
             let directory = StoredTrust { trust, is_new: true, ..StoredTrust::default() };
-            let mut applier = Applier::start(directory, opened, || true);
-            applier.on_log_end(Slot(13));
-            [10, 13].map(|slot| applier.plan_restore(Slot(slot), Slot(slot)))
+            let mut applier = Applier::start(directory, opened, || true).with_checkpoints(directory);
+            latest.into_iter().for_each(|slot| applier.on_latest_checkpoint(Slot(slot)));
+            [12, 13].map(|slot| applier.plan_restore(Slot(slot), Slot(slot)) == RestorePlan::All)
         };
-        assert_eq!(plans(Trust::default().discarded()), [RestorePlan::Nothing, RestorePlan::All]);
-        assert_eq!(plans(Trust::default()), [RestorePlan::All; 2], "it is only older than its directory");
+        assert_eq!(replacing(Trust::default().discarded(), None), [false, false]);
+        assert_eq!(replacing(Trust::default().discarded(), Some(12)), [false, true]);
+        assert_eq!(
+            replacing(Trust::default(), Some(12)),
+            [true, true],
+            "it is only older than its directory"
+        );
     }
 }

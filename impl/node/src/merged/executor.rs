@@ -143,6 +143,8 @@ impl Executor {
             if self.end_round.is_some_and(|round| self.next_turn().round >= round) {
                 self.end_round = None;
                 self.applier.on_log_end(Slot(self.applied));
+                let latest = streams[0].checkpoint.as_ref().map_or(0, |it| it.position().applied);
+                self.applier.on_latest_checkpoint(Slot(latest));
             }
             if let Some(call) = self.call_between_updates(streams) {
                 return Some(call);

@@ -203,7 +203,8 @@ impl<M: StateMachine> Layer<M> {
         let (shared, now) = (Arc::clone(&self.shared), server.now());
         let Shared { streams, inbox, executor } = &mut *lock(&shared);
         if let (None, Some(executor), Some(machine)) = (&self.start, executor.as_mut(), &self.machine) {
-            executor.applier = start_applier(server.directory(), machine);
+            let directory = server.directory();
+            executor.applier = start_applier(directory, machine).with_checkpoints(directory);
             self.comparison.copies = executor.applier.trust().copies();
             self.alarms.extend(dispute_alarm(ServerSet::EMPTY, self.comparison.copies.disputers()));
             let needs_peer = executor.applier.wanted_snapshot().is_some() && streams[0].checkpoint.is_none();

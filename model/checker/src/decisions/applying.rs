@@ -197,6 +197,10 @@ impl State {
             MachineInfo { applied, origin: self.origin.filter(|_| !variant.is(ORIGIN_IGNORED)), version: 0 },
             || true,
         );
+        if self.is_merged {
+            applier = applier.with_checkpoints(directory);
+            applier.on_latest_checkpoint(Slot(self.checkpoint));
+        }
         if !self.is_merged || variant.is(EMPTY_IS_ROUND_ZERO) {
             applier.reach(Slot::NONE);
         }

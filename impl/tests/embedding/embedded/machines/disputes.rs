@@ -101,6 +101,27 @@ fn after_resolve_a_discarded_executor_gets_the_trusted_state_and_not_an_earlier_
     assert!(count > 1_000_000, "{count}");
 }
 
+/// The wrong copy may have written that checkpoint.
+#[needs::long]
+#[test]
+fn a_discarded_database_that_lags_is_not_rebuilt_from_the_checkpoint_that_exists_at_its_start() {
+    let mut all = Counters::two_of_three(2, EMPTY, 50);
+    all.start(2);
+    all.assert_like_the_first(2);
+    all.stop(2).unwrap();
+    let checkpoints = |all: &Counters| all.knobs.values().map(|it| it.calls("snapshot")).sum::<u64>();
+    all.add_until("a checkpoint is complete", || checkpoints(&all) > 1);
+    all.add(0, 20);
+    all.nodes.clear();
+    let discarded = "[merged]\ndatabase = \"suspect\"\nwrong_up_to = 18446744073709551615\nversion = 0\nversion_since = 0\n";
+    std::fs::write(all.cluster.data(2).join("trust"), discarded).unwrap();
+    let before = checkpoints(&all);
+    (0..3).for_each(|id| all.start(id));
+    wait_until("the database is replaced", || all.knobs[&2].calls("restore") > 0);
+    assert!(checkpoints(&all) > before);
+    all.assert_like_the_first(2);
+}
+
 #[needs::long]
 #[test]
 fn a_dead_server_is_replaced_in_a_dispute_and_the_new_one_decides() {

@@ -15,7 +15,7 @@ const RECENT: usize = 3;
 pub(super) struct Hashes {
     is_merged: bool,
     pub(super) running: (u64, Basis),
-    begun: u64,
+    pub(super) begun: u64,
     /// By slot: where the running hash had begun, and its value.
     marks: LiteMap<u64, (u64, u64)>,
     /// A group's peers do not say where a range begins.
@@ -58,11 +58,8 @@ impl Hashes {
         (self.begun, self.running) = (slot, (0, Basis::of_marker(0, 0)));
     }
 
-    pub(super) fn restore(&mut self, slot: u64, running: (u64, Basis), dispute: Option<Dispute>) {
-        self.running = running;
-        if dispute.is_some_and(|it| it.range.to < slot) {
-            self.begun = slot;
-        }
+    pub(super) fn restore(&mut self, slot: u64, running: (u64, Basis), begun: u64) {
+        (self.running, self.begun) = (running, begun);
         self.marks.clear();
         self.reach(slot);
     }

@@ -58,6 +58,9 @@ impl Host {
             version: 0,
         };
         let mut applier = Applier::start(directory, opened, || setting.snapshot_slots.is_some());
+        if setting.is_merged {
+            applier = applier.with_checkpoints(directory);
+        }
         applier.reach(Slot::NONE);
         let mut copies =
             if around.variant.is(DISPUTE_FORGOTTEN) { Copies::default() } else { applier.trust().copies() };
@@ -212,7 +215,7 @@ impl Host {
         }
         around.oracle.on_restore(slot);
         self.applier.on_snapshot(slot, image.last_update);
-        self.hashes.restore(slot.0, image.hash, self.copies.dispute());
+        self.hashes.restore(slot.0, image.hash, image.begun);
         if !around.setting.is_merged {
             self.copies.on_snapshot(image.inherited);
         } else if take == RestorePlan::All {
@@ -253,6 +256,7 @@ impl Host {
                 state: machine.state,
                 last_update: self.applier.last_update().unwrap_or(replica.applied()),
                 hash: self.hashes.running,
+                begun: self.hashes.begun,
                 inherited: self.copies.inherited(),
             }
         })
@@ -294,7 +298,12 @@ impl Host {
     }
 
     /// Returns whether the server must stop.
-    pub(super) fn compare(&mut self, machine: &Machine, around: &mut Surroundings) -> bool {
+    pub(super) fn compare(
+        &mut self,
+        voters: ServerSet,
+        machine: &Machine,
+        around: &mut Surroundings,
+    ) -> bool {
         let (me, is_due) = (self.sender.server, !std::mem::replace(&mut self.is_compared, true));
         let halt = self.hashes.claims.iter().take_while(|_| is_due).find_map(|(&key, claims)| {
             let (range, own) = self.hashes.own(key, self.copies.dispute())?;
@@ -304,7 +313,8 @@ impl Host {
                     false => around.oracle.on_difference(me, peer, range.to),
                 }
             }
-            self.copies.compare(range, own, claims)
+            let halt = self.copies.compare(range, own, claims)?;
+            (!self.copies.puts_off(halt, claims.keys().copied().collect(), voters)).then_some(halt)
         });
         if self.applier.trust().dispute().is_some() && self.copies.dispute().is_none() {
             around.oracle.tell(format!("server {me} takes its dispute for ended"));

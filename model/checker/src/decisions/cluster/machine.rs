@@ -23,6 +23,8 @@ pub(super) struct Image {
     pub(super) state: State,
     pub(super) last_update: Slot,
     pub(super) hash: (u64, Basis),
+    /// Where that hash began.
+    pub(super) begun: u64,
     pub(super) inherited: u64,
 }
 

@@ -209,7 +209,8 @@ impl Server {
         }
         self.disk.records.append(&mut process.unsynced);
         process.held.drain(..).for_each(|(to, it)| around.send(process.sender, to, Packet::Protocol(it)));
-        let must_stop = process.host.compare(&self.machine, around);
+        let must_stop =
+            process.host.compare(process.replica.epoch().membership.voters, &self.machine, around);
         self.disk.trust = process.host.applier.trust();
         if must_stop {
             process.host.send_hashes(process.replica.history().base(), around);
@@ -223,6 +224,9 @@ impl Server {
                 around.checkpoint.clone().filter(|it| it.1.protocol.slot <= process.replica.applied())
             {
                 process.on_snapshot(from, image, &self.machine, &mut self.disk, around);
+            }
+            if around.setting.is_merged && process.session.is_some() {
+                process.host.applier.on_latest_checkpoint(process.replica.history().base());
             }
             if let Some(change) = change_of_disks(&Paxos, &process.replica) {
                 let change = Change { nonce: around.now.unsigned_abs(), ..change };
@@ -309,7 +313,9 @@ impl Process {
         let (variant, now, history) = (around.variant, around.now, self.replica.history());
         let doubt = Doubt::of(&self.host.applier).filter(|_| !variant.is(DOUBTED_LEADER_STAYS));
         let waited = if variant.is(HUNG_LEADER_STAYS) { Span::ZERO } else { self.host.delay(now) };
-        let keeps_up = |applied: Slot, at| now < at + TERM && applied.0 + 4 >= history.committed().0;
+        let keeps_up = |applied: Slot, at| {
+            now < at + TERM && applied >= history.base() && applied.0 + 4 >= history.committed().0
+        };
         let voters = self.fit.iter().filter(|(_, it)| keeps_up(it.0, it.1)).map(|(&voter, it)| (it.0, voter));
         match handover::decide(
             doubt,
