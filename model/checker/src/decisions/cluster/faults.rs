@@ -288,6 +288,36 @@ impl Cluster {
         })
     }
 
+    /// Whether a server lacks a chosen slot that the leader has trimmed, and a dispute keeps snapshots from that server. Without a
+    /// leader, all servers that have got further count.
+    fn is_stranded(&self, server: &Server) -> bool {
+        let Some(Process { replica, .. }) = &server.process else { return false };
+        let has = replica.history().committed();
+        let running = self.servers.iter().flat_map(|it| &it.process);
+        let further: Vec<_> = running.filter(|it| it.replica.history().committed() > has).collect();
+        let has_differed = |id| !self.around.oracle.differs_from(id).is_empty();
+        let is_no_source = |it: &&Process| {
+            it.replica.history().base() > has && (has_differed(it.sender.server) || has_differed(server.id))
+        };
+        let leader = further.iter().find(|it| it.leads());
+        leader.map_or_else(|| !further.is_empty() && further.iter().all(is_no_source), is_no_source)
+    }
+
+    /// Whether every majority needs a stranded voter, from which no majority has differed. Its copy may be the only right one.
+    fn needs_stranded_voter(&self) -> bool {
+        let Some(Epoch { membership, .. }) = self.epoch() else { return false };
+        let is_outvoted = |it: &Server| {
+            let against = self.around.oracle.differs_from(it.id).intersection(membership.voters);
+            2 * usize::from(against.len()) > membership.members().count()
+        };
+        let voters = self.servers.iter().filter(|it| membership.voters.contains(it.id));
+        let running =
+            voters.filter(|it| it.process.as_ref().is_some_and(|it| it.replica.recovering().is_none()));
+        let (stranded, able): (Vec<_>, Vec<_>) =
+            running.partition(|it| self.is_stranded(it) && !is_outvoted(it));
+        !stranded.is_empty() && 2 * able.len() <= membership.voters.len().into()
+    }
+
     fn demand_reads(&mut self) {
         if self.do_reads_return() {
             return;
@@ -295,10 +325,13 @@ impl Cluster {
         self.clients.are_idle = true;
         (0..2 * TERM).for_each(|_| self.tick());
         let last = self.around.oracle.last();
-        let current: Vec<_> =
-            self.right_copies().filter(|it| it.machine.state.slot == last).map(|it| it.id).collect();
+        let is_current = |it: &&Server| it.machine.state.slot == last && !self.is_stranded(it);
+        let current: Vec<_> = self.right_copies().filter(is_current).map(|it| it.id).collect();
         let witnesses = current.iter().filter(|&&it| !self.around.oracle.no_witnesses.contains(it)).count();
-        if witnesses >= 2 && witnesses > self.around.oracle.tainted.len().into() {
+        if witnesses >= 2
+            && witnesses > self.around.oracle.tainted.len().into()
+            && !self.needs_stranded_voter()
+        {
             return self
                 .around
                 .oracle

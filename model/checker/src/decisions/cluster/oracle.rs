@@ -5,6 +5,8 @@
 //! - A mistake is *masked* if its result is never compared, while later results are and agree. A state up to there passes for right.
 //! - A copy that has restored a peer's snapshot may only repeat that peer, and a database without `recall` loses its results
 //!   at a restart. Neither need be a witness, and the operator must decide unless two or more witnesses outnumber the wrong copies.
+//! - A disputed copy takes and gives no snapshot. So a server that lags behind the leader's log is *stranded*: it cannot know whether the
+//!   slots that it lacks have updates. The operator must decide if a majority needs that server, and cannot trust its copy.
 //! - Two servers may begin one read before either can have heard of the other. Behind several leaders, one more may try after a second.
 
 use std::collections::BTreeSet;
@@ -122,9 +124,14 @@ impl Oracle {
         self.masked_to > Slot::NONE && self.tainted.len() > 1
     }
 
+    /// The peers whose hash has differed from that of a server's present state.
+    pub(super) fn differs_from(&self, server: ServerId) -> ServerSet {
+        self.warned_by.get(&server).copied().unwrap_or_default()
+    }
+
     /// Whether a server has differed from a copy that has nothing of the mistake.
     fn knows_better(&self, server: ServerId) -> bool {
-        self.warned_by.get(&server).is_some_and(|peers| !peers.without(self.tainted).is_empty())
+        !self.differs_from(server).without(self.tainted).is_empty()
     }
 
     /// Nothing is left that could remind a server of a difference, or its state is another one now.
