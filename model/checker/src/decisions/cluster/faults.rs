@@ -1,6 +1,7 @@
 //! The course of a run: faults at random, their end, and the operator's remedies if reads do not return by themselves.
 
 use spec::internal::apply::Trust;
+use spec::internal::copies::Dispute;
 use spec::{Change, Command, Durable, Epoch, Input, Membership, ServerId, ServerSet, Slot};
 
 use super::disk::Disk;
@@ -250,13 +251,17 @@ impl Cluster {
         }
     }
 
-    /// Once all copies are right, and each has computed the result that was wrong, nothing is left to dispute.
+    /// Once all copies are right, and each has computed the results in question, nothing is left to dispute.
     fn demand_end_of_disputes(&mut self) {
         let is_needless = |it: &Self| {
+            let is_comparable = |dispute: Dispute| {
+                !it.around.setting.is_merged
+                    || dispute.agreed.max(dispute.range.from) >= it.around.oracle.restored.0
+            };
             !it.around.setting.has_database
                 && !it.around.oracle.is_mistake_skipped
                 && it.right_copies().count() == it.servers.len()
-                && it.servers.iter().any(|server| server.disk.trust.dispute().is_some())
+                && it.servers.iter().any(|server| server.disk.trust.dispute().is_some_and(is_comparable))
         };
         for _ in 0..PATIENCE {
             if !is_needless(self) {
