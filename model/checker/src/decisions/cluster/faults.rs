@@ -300,7 +300,7 @@ impl Cluster {
         let has = replica.history().committed();
         let running = self.servers.iter().flat_map(|it| &it.process);
         let further: Vec<_> = running.filter(|it| it.replica.history().committed() > has).collect();
-        let has_differed = |id| !self.around.oracle.differs_from(id).is_empty();
+        let has_differed = |id| self.around.oracle.has_differed(id);
         let is_no_source = |it: &&Process| {
             it.replica.history().base() > has && (has_differed(it.sender.server) || has_differed(server.id))
         };
@@ -308,19 +308,15 @@ impl Cluster {
         leader.map_or_else(|| !further.is_empty() && further.iter().all(is_no_source), is_no_source)
     }
 
-    /// Whether every majority needs a stranded voter, from which no majority has differed. Its copy may be the only right one.
+    /// Whether every majority needs a voter that is stranded.
     fn needs_stranded_voter(&self) -> bool {
-        let Some(Epoch { membership, .. }) = self.epoch() else { return false };
-        let is_outvoted = |it: &Server| {
-            let against = self.around.oracle.differs_from(it.id).intersection(membership.voters);
-            2 * usize::from(against.len()) > membership.members().count()
+        let voters = self.epoch().map(|it| it.membership.voters).unwrap_or_default();
+        let votes = |it: &&Server| {
+            voters.contains(it.id) && it.process.as_ref().is_some_and(|it| it.replica.recovering().is_none())
         };
-        let voters = self.servers.iter().filter(|it| membership.voters.contains(it.id));
-        let running =
-            voters.filter(|it| it.process.as_ref().is_some_and(|it| it.replica.recovering().is_none()));
         let (stranded, able): (Vec<_>, Vec<_>) =
-            running.partition(|it| self.is_stranded(it) && !is_outvoted(it));
-        !stranded.is_empty() && 2 * able.len() <= membership.voters.len().into()
+            self.servers.iter().filter(votes).partition(|it| self.is_stranded(it));
+        !stranded.is_empty() && 2 * able.len() <= voters.len().into()
     }
 
     fn demand_reads(&mut self) {

@@ -307,13 +307,19 @@ impl Host {
         let (me, is_due) = (self.sender.server, !std::mem::replace(&mut self.is_compared, true));
         let halt = self.hashes.claims.iter().take_while(|_| is_due).find_map(|(&key, claims)| {
             let (range, own) = self.hashes.own(key, self.copies.dispute())?;
+            let mut against = ServerSet::EMPTY;
             for (&peer, claim) in claims.iter().filter(|(peer, _)| self.members.contains(**peer)) {
-                match claim.hash == own {
-                    true => around.oracle.on_agreement(me, peer, Slot(range.to)),
-                    false => around.oracle.on_difference(me, peer, range.to),
+                if claim.hash == own {
+                    around.oracle.on_agreement(me, peer, Slot(range.to));
+                } else {
+                    around.oracle.on_difference(me, peer, range.to);
+                    against.insert(peer);
                 }
             }
-            let halt = self.copies.compare(range, own, claims)?;
+            let Some(halt) = self.copies.compare(range, own, claims) else {
+                around.oracle.on_going_on(against, around.setting.servers);
+                return None;
+            };
             (!self.copies.puts_off(halt, claims.keys().copied().collect(), voters)).then_some(halt)
         });
         if self.applier.trust().dispute().is_some() && self.copies.dispute().is_none() {

@@ -127,14 +127,14 @@ impl Oracle {
         self.masked_to > Slot::NONE && self.tainted.len() > 1
     }
 
-    /// The peers whose hash has differed from that of a server's present state.
-    pub(super) fn differs_from(&self, server: ServerId) -> ServerSet {
-        self.warned_by.get(&server).copied().unwrap_or_default()
+    /// Whether a peer's hash has differed from that of a server's present state.
+    pub(super) fn has_differed(&self, server: ServerId) -> bool {
+        self.warned_by.contains_key(&server)
     }
 
     /// Whether a server has differed from a copy that has nothing of the mistake.
     fn knows_better(&self, server: ServerId) -> bool {
-        !self.differs_from(server).without(self.tainted).is_empty()
+        self.warned_by.get(&server).is_some_and(|peers| !peers.without(self.tainted).is_empty())
     }
 
     /// Nothing is left that could remind a server of a difference, or its state is another one now.
@@ -234,6 +234,15 @@ impl Oracle {
         self.tell(format!("server {server} miscounts in slot {slot}"));
         self.tainted.insert(server);
         self.mistake = Some(slot);
+    }
+
+    /// A copy sees no reason to halt, although the hashes of these peers differ from its own, among so many servers.
+    pub(super) fn on_going_on(&mut self, against: ServerSet, servers: u8) {
+        let right = against.without(self.tainted);
+        if self.tainted.len() == 1 && 2 * right.len() > servers && right.without(self.no_witnesses).len() >= 2
+        {
+            self.fail("a wrong copy goes on, although a majority with two witnesses differs from it");
+        }
     }
 
     pub(super) fn on_halt(&mut self, server: ServerId) {
