@@ -81,6 +81,17 @@ fn a_cluster_without_a_lineage_needs_a_session_once_another_group_has_committed(
 }
 
 #[test]
+fn a_lineage_that_is_claimed_after_the_history_is_taken_only_from_the_source_of_that_history() {
+    let mut lineage = Lineage::new(None);
+    lineage.on_history_from(ServerId(1));
+    let own = [(2, 8), (1, 7)].map(|(peer, claim)| {
+        lineage.on_claim(ServerId(peer), Some(claim));
+        lineage.own()
+    });
+    assert_eq!(own, [None, Some(7)]);
+}
+
+#[test]
 fn a_follower_gives_up_its_oldest_read_with_that_reads_index() {
     let mut reads = Reads::new(0);
     let [old, new] = ["old", "new"].map(|read| reads.push(read));
