@@ -267,7 +267,7 @@ impl Recovery {
         let Contents::Parts(parts) = sent.contents else { return };
         self.progress_at = Some(now);
         let until = |bytes| {
-            now + self.round_trip.probe_timeout() + 2 * self.congestion.time_for(bytes, &self.round_trip)
+            now + self.round_trip.callers_wait(1) + 2 * self.congestion.time_for(bytes, &self.round_trip)
         };
         parts.into_iter().flatten().for_each(|part| queue.on_arrived(part, until));
     }

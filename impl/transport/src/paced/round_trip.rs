@@ -102,6 +102,11 @@ impl RoundTrip {
         let smoothed = self.smoothed();
         smoothed + (4 * self.variation).min(2 * smoothed).max(GRANULARITY) + ACK_DELAY
     }
+
+    /// For how long callers wait on the strength of so many probe timeouts. The limit holds even if every sample was of a pause.
+    pub(super) fn callers_wait(&self, timeouts: u32) -> Duration {
+        (timeouts * self.probe_timeout()).min(SAMPLE_MAX)
+    }
 }
 
 fn shift_in(samples: &mut [Duration; RECENT], sample: Duration) {
