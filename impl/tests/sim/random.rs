@@ -112,6 +112,13 @@ fn a_leader_with_a_hung_disk_does_not_hold_up_a_quorum_that_it_cannot_reach() {
     run_ledger(Plan::of_seed(317_687_908), false).unwrap_or_else(|report| panic!("{report}"));
 }
 
+/// In this run one of two voters loses its snapshots, and the other the record that their last slot is chosen.
+#[needs::long]
+#[test]
+fn one_of_two_voters_whose_repair_cannot_end_is_recovered_and_nothing_is_lost() {
+    run_ledger(Plan::of_seed(676_077_844), false).unwrap_or_else(|report| panic!("{report}"));
+}
+
 #[needs::long]
 #[test]
 fn a_run_follows_from_its_seed() {

@@ -3,8 +3,9 @@
 use std::net::SocketAddr;
 
 use leasehold_engine::clock::millis;
+use leasehold_engine::handlers::Replica;
 use leasehold_node::node::GROUP;
-use spec::{Role, Span};
+use spec::{Membership, Role, Span};
 
 use super::events::Event;
 use super::workload::Pace;
@@ -158,6 +159,24 @@ impl World {
         }
         let are_whole = self.there().all(|other| other == index || self.servers[other].is_whole());
         self.servers.len() > 1 && are_whole && self.are_others_whole(index)
+    }
+
+    /// Once the faults have ended, the operator recovers a server whose repair cannot end, as the manual says: no server knows a value
+    /// that it has lost as chosen, and the other voters are no quorum.
+    pub(super) fn recover_if_beyond_repair(&mut self, index: usize) {
+        let is_beyond_repair = |(group, replica): (u16, &Replica)| {
+            let Membership { voters, phase1_quorum, phase2_quorum, .. } = replica.epoch().membership;
+            let knows_no_more = |other: usize| {
+                let theirs = self.servers[other].process.as_ref().and_then(|it| it.replica(group));
+                theirs.is_some_and(|it| it.history().committed() <= replica.history().committed())
+            };
+            replica.repairing().is_some()
+                && voters.len() <= phase1_quorum.max(phase2_quorum)
+                && self.there().all(knows_no_more)
+        };
+        if !self.links.troubled && self.servers[index].replicas().any(is_beyond_repair) {
+            self.wipe(index);
+        }
     }
 
     /// Does what `leasehold recover` does.
