@@ -21,6 +21,8 @@ pub(super) struct Sender {
 pub(super) enum Packet {
     Protocol(Message<u8>),
     Greeting(Box<Greeting>),
+    /// A packet that shares its datagram with its sender's lineage.
+    WithClaim(Option<u64>, Box<Packet>),
     Fenced(Fenced),
     TimeoutNow,
     Heartbeat {

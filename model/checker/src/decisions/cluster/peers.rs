@@ -95,6 +95,17 @@ impl Peers {
         }
     }
 
+    pub(super) fn with_claim(&self, packet: Packet) -> Packet {
+        Packet::WithClaim(self.lineage.own(), Box::new(packet))
+    }
+
+    /// Takes the lineage that comes with a packet, if any.
+    pub(super) fn take_claim(&mut self, peer: ServerId, packet: Packet) -> Packet {
+        let Packet::WithClaim(claim, packet) = packet else { return packet };
+        self.lineage.on_claim(peer, claim);
+        *packet
+    }
+
     /// Whether the rest of the server gets a packet.
     pub(super) fn admits(&mut self, from: Sender, packet: &Packet, around: &mut Surroundings) -> bool {
         let (peer, generation) = (from.server, Generation::new(from.incarnation, from.boots));
@@ -125,9 +136,13 @@ impl Peers {
                 self.greet(peer, true, around);
             }
             _ => {
-                if matches!(packet, Packet::Protocol(it) if brings_history(it))
-                    && !around.variant.is(SNAPSHOT_WITHOUT_LINEAGE)
-                {
+                let is_history = match packet {
+                    Packet::Protocol(message) => brings_history(message),
+                    // A checkpoint stands for the entries of a group's log, or for the offer of that group's snapshot.
+                    Packet::Snapshot(_) => around.setting.is_merged,
+                    _ => false,
+                };
+                if is_history && !around.variant.is(SNAPSHOT_WITHOUT_LINEAGE) {
                     self.lineage.on_history_from(peer);
                 }
                 around.provenance.on_heard(self.me.server, from, &mut around.oracle);

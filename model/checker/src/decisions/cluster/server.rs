@@ -5,6 +5,7 @@ use spec::internal::apply::{MadeBy, StoredTrust};
 use spec::internal::change_of_disks;
 use spec::internal::checkpoint::begin_recovery;
 use spec::internal::handover::{self, Doubt, Handover};
+use spec::internal::lineage::needs_claim;
 use spec::{
     Change, Command, Config, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Outcome, Paxos,
     Record, Replica, Role, ServerId, SessionId, Slot, Span, Timer, View, When,
@@ -145,6 +146,7 @@ impl Server {
         let Some(process) = &mut self.process else { return };
         let Sender { server: peer, incarnation, start, .. } = from;
         process.peers.store_lineage(&process.replica, &mut self.disk, around);
+        let packet = process.peers.take_claim(peer, packet);
         let is_admitted = process.peers.admits(from, &packet, around);
         process.peers.store_lineage(&process.replica, &mut self.disk, around);
         if !is_admitted {
@@ -182,7 +184,7 @@ impl Server {
                 process.give(Input::Read(FIRST_INDEX_READ * start + u64::from(peer.0)), around);
             }
             Packet::Index(start, end) if start == self.starts => process.host.applier.on_log_end(end),
-            Packet::Index(..) | Packet::Greeting(_) | Packet::Fenced(_) => {}
+            Packet::Index(..) | Packet::Greeting(_) | Packet::WithClaim(..) | Packet::Fenced(_) => {}
         }
     }
 
@@ -258,6 +260,9 @@ impl Process {
             match effect {
                 Effect::Persist(record) => self.unsynced.push(record),
                 Effect::Send { to, message, when: When::Durable } => self.held.push((to, message)),
+                Effect::Send { to, message, .. } if needs_claim(&message) => {
+                    around.send(self.sender, to, self.peers.with_claim(Packet::Protocol(message)));
+                }
                 Effect::Send { to, message, .. } => around.send(self.sender, to, Packet::Protocol(message)),
                 Effect::Fetch { from, slot } => around.send(self.sender, from, Packet::SnapshotAsk(slot)),
                 Effect::Arm { timer: Timer::CatchUp, .. } if self.timers.contains_key(&Timer::CatchUp) => {}
@@ -355,7 +360,8 @@ impl Process {
                 around
                     .oracle
                     .tell(format!("server {} writes a checkpoint of slot {slot}", self.sender.server));
-                around.broadcast(self.sender, &Packet::Snapshot(Box::new(image.clone())));
+                let packet = self.peers.with_claim(Packet::Snapshot(Box::new(image.clone())));
+                around.broadcast(self.sender, &packet);
                 around.checkpoint = Some((self.sender.server, image.clone()));
             }
             self.install(image, disk, around);
