@@ -68,6 +68,13 @@ fn fresh_reads_behind_several_leaders_ask_their_servers() {
     assert!(counts.iter().all(|&[at_once, after_asking]| at_once == 0 && after_asking > 0), "{counts:?}");
 }
 
+/// In this run one executor waits for a checkpoint, one is in a slow call, and the third goes down.
+#[needs::long]
+#[test]
+fn an_executor_without_a_state_is_not_expected_to_answer() {
+    run(177_200_842, 3).unwrap_or_else(|report| panic!("{report}"));
+}
+
 #[needs::long]
 #[test]
 fn fresh_reads_show_no_disputed_copy() {

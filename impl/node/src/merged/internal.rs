@@ -48,6 +48,11 @@ pub fn take_back<M: StateMachine>(layer: &mut Layer<M>, loan: Loan<M>) {
     layer.take_back(loan);
 }
 
+/// Whether an executor has lost its state, and waits for a checkpoint.
+pub fn lacks_state(layer: &Layer<impl StateMachine>) -> bool {
+    layer.lacks_state()
+}
+
 /// Has an executor publish its eras there. It opens no read window, since no one lease covers the merged order.
 pub fn share_freshness(layer: &mut Layer<impl StateMachine>, freshness: Arc<Freshness>) {
     layer.set_publisher(Some(Publisher::new(freshness, GROUP)));

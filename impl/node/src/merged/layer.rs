@@ -143,6 +143,10 @@ impl<M: StateMachine> Layer<M> {
         Some(executor.as_ref()?.execution(streams))
     }
 
+    pub(super) fn lacks_state(&self) -> bool {
+        lock(&self.shared).executor.as_ref().is_some_and(|it| it.applier.lacks_state())
+    }
+
     /// Takes the non-fatal problems since the last call.
     pub fn take_alarms(&mut self) -> Vec<String> {
         std::mem::take(&mut self.alarms)

@@ -10,8 +10,8 @@
 //! and each client within six (`WAIT_MAX`). Every client can reach all of such a majority: client links are cut only at a deaf
 //! or mute server, which is not connected to any other.
 //!
-//! Behind several leaders, a majority may have only one executor. The time that its state machine takes is then no silence: no other
-//! server could answer meanwhile.
+//! Behind several leaders, a majority may have only one executor with a state. The time that its state machine takes is then no
+//! silence: no other server could answer meanwhile.
 //!
 //! The voters of a new epoch count only while they can find out that it has begun: a server that is well has learnt that, or a
 //! majority of the former voters can talk. Otherwise nobody can tell that the change was chosen.

@@ -219,8 +219,9 @@ impl Workload for Merged {
     }
 
     fn waits_for_sole_executor(&self, servers: &[usize], now: i64) -> bool {
-        let executors: Vec<_> = servers.iter().filter(|&&it| it >= self.first_executor).collect();
-        matches!(executors[..], [&sole] if self.processes[sole].as_ref().is_some_and(|it| now < it.busy_until))
+        let executors = servers.iter().filter(|&&it| it >= self.first_executor);
+        let processes = executors.filter_map(|&it| self.processes[it].as_ref());
+        matches!(processes.filter(|it| it.has_state()).collect::<Vec<_>>()[..], [sole] if sole.is_in_call(now))
     }
 
     fn is_changing_members(&self) -> bool {

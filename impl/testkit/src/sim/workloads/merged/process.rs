@@ -29,12 +29,20 @@ pub(super) struct Process {
     jobs: Vec<(i64, Job)>,
     loan: Option<(i64, Loan<Box<dyn StateMachine>>)>,
     /// Until then the machine pays for its last call.
-    pub(super) busy_until: i64,
+    busy_until: i64,
 }
 
 impl Process {
     pub(super) fn new(layer: Layer<Box<dyn StateMachine>>, cost: StateCost) -> Self {
         Self { layer, retained_bytes: 0, cost, jobs: Vec::new(), loan: None, busy_until: 0 }
+    }
+
+    pub(super) fn has_state(&self) -> bool {
+        !internal::lacks_state(&self.layer)
+    }
+
+    pub(super) fn is_in_call(&self, now: i64) -> bool {
+        now < self.busy_until || self.loan.is_some()
     }
 
     pub(super) fn wakes(&self) -> Option<i64> {
