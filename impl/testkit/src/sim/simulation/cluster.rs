@@ -121,8 +121,9 @@ impl Scenario {
                 (again.signature() == signature).then(|| run = again).is_some()
             };
             self.reduce(strikes, |it, strikes| it.strikes = Some(strikes.into()), &mut fails);
-            self.reduce(updates, |it, ids| it.updates = Some(ids.iter().copied().collect()), &mut fails);
+            // Before the updates: a run with the fewest updates may fail only with the timing that needless faults give it.
             self.reduce(kinds, |it, kinds| it.kinds = kinds.into(), &mut fails);
+            self.reduce(updates, |it, ids| it.updates = Some(ids.iter().copied().collect()), &mut fails);
         }
         let (case, updates) = (self.describe(&run), run.history.proposals().len());
         Some(Explanation { cause, seen, case, updates, needs_time: false })
