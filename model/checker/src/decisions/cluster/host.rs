@@ -266,9 +266,10 @@ impl Host {
 /// The comparison of copies.
 impl Host {
     pub(super) fn set_members(&mut self, mut members: ServerSet) {
-        self.members = members;
-        members.remove(self.sender.server);
-        self.copies.set_others(members);
+        if std::mem::replace(&mut self.members, members) != members {
+            members.remove(self.sender.server);
+            self.copies.set_others(members);
+        }
     }
 
     /// A removed server gets no hashes, and is asked for no snapshot.
