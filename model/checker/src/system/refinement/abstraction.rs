@@ -288,12 +288,17 @@ impl Scan<'_> {
         });
     }
 
-    /// A restarted grantor assumes that the leader of its promised view holds a lease, unless it has never granted one. A grant
-    /// needs a promise, while a recovery may write a term without one.
+    /// Whether the disk shows that no Grant has left. A grant needs a term and a promise, while a recovery may write only the term.
+    fn has_never_granted(&self) -> bool {
+        let Durable { promised, grant_term, .. } = self.step.is.durable;
+        grant_term == Span::ZERO || promised == View::NONE
+    }
+
+    /// A restarted grantor assumes that the leader of its promised view holds a lease, unless it has never granted one.
     fn restarts(&mut self) {
         let Durable { promised, grant_term, .. } = self.step.is.durable;
         let grant = self.step.is.replica.grant();
-        if grant.is_none() && (grant_term == Span::ZERO || promised == View::NONE) {
+        if grant.is_none() && self.has_never_granted() {
             return;
         }
         let view = grant.map_or(promised, |grant| grant.view);
@@ -325,9 +330,9 @@ impl Scan<'_> {
         let kept = is.is_some_and(|is| is.until >= was.until);
         let told =
             |(_, act): &Taken| matches!(act, Act::Grant { .. } | Act::Forget { .. } | Act::Restart { .. });
-        // The judge refuses a Grant that may leave before its term is durable, so a grant lost in a crash before then was never given.
-        // One that is lost with the disk is the business of the recovery.
-        let unsaid = self.step.restarts() && self.step.is.durable.grant_term == Span::ZERO;
+        // The judge refuses a Grant that may leave before its term and its promise are durable, so a grant lost in a crash before then
+        // was never given. One that is lost with the disk is the business of the recovery.
+        let unsaid = self.step.restarts() && self.has_never_granted();
         if !kept && !unsaid && !matches!(self.step.input, Input::Tick(_)) && !self.acts.iter().any(told) {
             self.now(Act::Forget { view: was.view });
         }
