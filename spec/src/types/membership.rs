@@ -71,7 +71,8 @@ impl Membership {
 }
 
 /// The reign of one membership.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Eq, Hash, Debug, Serialize, Deserialize)]
+#[expect(clippy::derived_hash_with_manual_eq, reason = "`eq` compares every field")]
 pub struct Epoch {
     /// The slot of the change that brought it; 0 for the founders.
     pub name: Slot,
@@ -81,6 +82,15 @@ pub struct Epoch {
     pub contacts: Vec<u8>,
     /// Who was a member once and is none.
     pub removed: ServerSet,
+}
+
+impl PartialEq for Epoch {
+    /// The model compares epochs at every step, and their contacts are empty. `==` would call `memcmp`, which is slow on no bytes.
+    fn eq(&self, other: &Self) -> bool {
+        let Self { name, membership, contacts, removed } = self;
+        (name, membership, removed) == (&other.name, &other.membership, &other.removed)
+            && contacts.iter().eq(&other.contacts)
+    }
 }
 
 impl Epoch {
