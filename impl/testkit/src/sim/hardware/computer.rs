@@ -360,7 +360,7 @@ impl Hardware {
             let is_usable = || newer.1 == older.1 || self.snapshots.read(group, newer.1).is_ok();
             let (at, slot) = if self.space.is_saved && is_usable() { newer } else { older };
             first = first.min(at);
-            self.snapshots.forget_before(group, slot);
+            self.snapshots.forget_before(group, slot.min(newer.1));
         }
         self.records_trimmed += first as u64;
         self.durable.drain(..first);
