@@ -75,6 +75,13 @@ fn an_executor_without_a_state_is_not_expected_to_answer() {
     run(177_200_842, 3).unwrap_or_else(|report| panic!("{report}"));
 }
 
+/// In this run a fresh read waits behind an earlier read at a slow executor, and begins when all else has come to rest.
+#[needs::long]
+#[test]
+fn a_run_goes_on_until_its_last_fresh_read_is_answered() {
+    run(467_648_616, 3).unwrap_or_else(|report| panic!("{report}"));
+}
+
 #[needs::long]
 #[test]
 fn fresh_reads_show_no_disputed_copy() {

@@ -4,12 +4,12 @@
 //! Another thread is paused between its check and its read, for as long as the check after the read would pass. What it reads then
 //! must be as fresh, and must not be of a copy that is half restored or known to be wrong.
 
-use leasehold_engine::clock::{Clock, millis};
+use leasehold_engine::clock::Clock;
 use leasehold_engine::host::{Done, NodeError};
 use leasehold_engine::internal::Era;
 use leasehold_engine::rng::Rng;
 use leasehold_node::node::GROUP;
-use spec::{LocalTime, Span};
+use spec::LocalTime;
 use tokio::sync::oneshot::{self, Receiver};
 
 use super::judge::Judge;
@@ -18,8 +18,6 @@ use crate::sim::hardware::shared_state::SharedState;
 
 /// The percentage of steps in which a program asks its server, if it does at all.
 const ASKS_PERCENT: u64 = 5;
-/// After the faults, so long is ample for any answer.
-const ANSWERED_WITHIN: Span = millis(5_000);
 
 #[derive(Default)]
 pub struct FreshReads {
@@ -39,8 +37,8 @@ type Answer = Receiver<Result<Era, NodeError>>;
 /// One server's.
 #[derive(Default)]
 struct Readers {
-    /// With the time of the question, and what callers knew then.
-    asking: Option<(Answer, i64, usize)>,
+    /// With what callers knew at the time of the question.
+    asking: Option<(Answer, usize)>,
     /// Those that have passed their check: one under a lease, and one with the server's answer. Each has what callers knew before,
     /// and how often the copy had been restored.
     paused: [Option<(Era, usize, u64)>; 2],
@@ -68,11 +66,11 @@ impl FreshReads {
     }
 
     /// Now and then, a question that a server is to be asked before its step.
-    pub(crate) fn question(&mut self, server: usize, now: i64) -> Option<Done<Era>> {
+    pub(crate) fn question(&mut self, server: usize) -> Option<Done<Era>> {
         let (asks, told) = (self.asks.as_mut()?.percent(ASKS_PERCENT), self.told);
         let asking = Some(&mut self.of(server).asking).filter(|it| asks && it.is_none())?;
         let (done, answer) = oneshot::channel();
-        *asking = Some((answer, now, told));
+        *asking = Some((answer, told));
         Some(done)
     }
 
@@ -97,7 +95,7 @@ impl FreshReads {
             let readers = self.of(index);
             let at_once = freshness.begin_read(GROUP, &clock).map(|era| (era, told, state.restores));
             let answer = readers.asking.as_mut().filter(|_| server.busy_until <= now);
-            let answer = answer.and_then(|(answer, _, told)| Some((answer.try_recv().ok()?, *told)));
+            let answer = answer.and_then(|(answer, told)| Some((answer.try_recv().ok()?, *told)));
             readers.asking.take_if(|_| answer.is_some());
             let answered = answer.and_then(|(answer, told)| Some((answer.ok()?, told, state.restores)));
             readers.paused = [at_once.or(readers.paused[0]), answered.or(readers.paused[1])];
@@ -121,18 +119,8 @@ impl FreshReads {
         self.told
     }
 
-    /// Complains of a question that one of these servers has not answered, long after the faults.
-    pub(crate) fn check_answered(&mut self, voters: &[usize], (healed_at, now): (i64, i64), judge: &Judge) {
-        for &voter in voters {
-            let overdue = self
-                .of(voter)
-                .asking
-                .as_mut()
-                .filter(|(_, at, _)| (*at).max(healed_at) + ANSWERED_WITHIN.0 < now);
-            // At a server without a copy, no reader has collected the refusal.
-            if overdue.is_some_and(|(answer, ..)| answer.try_recv().is_err()) {
-                judge.complain(|| format!("a fresh read at server {voter} is never answered"));
-            }
-        }
+    /// Whether a server has a question to answer. At a server without a copy, no reader collects the refusal.
+    pub(crate) fn awaits(&mut self, server: usize) -> bool {
+        self.of(server).asking.as_ref().is_some_and(|(answer, _)| answer.is_empty())
     }
 }

@@ -2,13 +2,18 @@
 
 use std::sync::Arc;
 
+use leasehold_engine::clock::millis;
 use leasehold_engine::internal;
 use leasehold_node::merged;
 use leasehold_node::node::GROUP;
+use spec::Span;
 
 use super::World;
 use super::workload::{SharedCopies, Workload};
 use crate::sim::hardware::shared_state::SharedState;
+
+/// In a cluster at rest, so long is ample for any answer.
+const ANSWERED_WITHIN: Span = millis(5_000);
 
 pub(super) fn state_of(workload: &dyn Workload, server: usize) -> Option<SharedState> {
     workload.shared_copies()?.state(server)
@@ -27,13 +32,27 @@ impl World {
 
     /// Call it before a server's step.
     pub(super) fn ask_for_fresh_state(&mut self, index: usize) {
-        let Some(done) = self.fresh_reads.question(index, self.now) else { return };
+        let Some(done) = self.fresh_reads.question(index) else { return };
         match (self.workload.layer(index), &mut self.servers[index].process) {
             (Some(layer), _) => merged::internal::await_fresh(layer, done),
             (None, process) => {
                 process.iter_mut().zip([done]).for_each(|(it, done)| internal::await_fresh(it, GROUP, done));
             }
         }
+    }
+
+    /// Call it when all else is at rest. Runs on until every voter has answered its question.
+    pub(super) fn await_fresh_reads(&mut self) -> Result<(), String> {
+        let deadline = self.now + ANSWERED_WITHIN.0;
+        for voter in self.voters().unwrap_or_default().1 {
+            while self.fresh_reads.awaits(voter) {
+                if self.now > deadline {
+                    return Err(self.report(&format!("a fresh read at server {voter} is never answered")));
+                }
+                self.advance(false, false)?;
+            }
+        }
+        Ok(())
     }
 
     /// What callers have been told since the last call is known from the time `at` on.
