@@ -292,8 +292,7 @@ impl Cluster {
             Some("two servers of one cluster have different lineages")
         } else {
             let provenance = &self.around.provenance;
-            (provenance.stopped_as_foreign != provenance.left_over)
-                .then_some("a leftover server keeps running")
+            (provenance.stopped_for_good != provenance.left_over).then_some("a leftover server keeps running")
         }
     }
 }

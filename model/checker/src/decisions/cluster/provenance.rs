@@ -35,7 +35,8 @@ pub(super) struct Provenance {
     pub(super) heard: BTreeSet<(ServerId, ServerId)>,
     pub(super) rolled_back: ServerSet,
     pub(super) left_over: ServerSet,
-    pub(super) stopped_as_foreign: ServerSet,
+    /// The leftover servers that stop at each start: as foreign, or because their database is refused.
+    pub(super) stopped_for_good: ServerSet,
 }
 
 impl Provenance {
@@ -111,7 +112,7 @@ impl Provenance {
                         .then_some(OUTGROWN_HALTS),
                 );
             }
-            Halt::Foreign if self.left_over.contains(server) => self.stopped_as_foreign.insert(server),
+            Halt::Foreign if self.left_over.contains(server) => self.stopped_for_good.insert(server),
             Halt::Foreign => {
                 oracle.tell(format!("server {server} stops as foreign"));
                 oracle.fail("a server takes its own cluster for another");

@@ -215,6 +215,9 @@ impl Server {
             process.host.compare(process.replica.epoch().membership.voters, &self.machine, around);
         self.disk.trust = process.host.applier.trust();
         if must_stop {
+            if process.host.applier.refusal().is_some() && around.provenance.left_over.contains(self.id) {
+                around.provenance.stopped_for_good.insert(self.id);
+            }
             process.host.send_hashes(process.replica.history().base(), around);
             return self.stop(around);
         }
