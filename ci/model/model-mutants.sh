@@ -7,7 +7,7 @@
 # What each check printed is in target/model-mutants/logs.
 #
 #   ci/model/model-mutants.sh           the whole sample, in about an hour
-#   ci/model/model-mutants.sh TEXT      the mutants of the sample whose names contain the text
+#   ci/model/model-mutants.sh TEXT      a sample of the mutants whose names contain the text, such as spec/src/paxos
 #   ci/model/model-mutants.sh --list    every mutant, in the order in which the sample takes them
 source "$(dirname "$0")/../env.sh"
 
@@ -40,6 +40,8 @@ if [[ ${1:-} == --list ]]; then
     printf '%s\n' "${names[@]}"
     exit
 fi
+mapfile -t names < <(printf '%s\n' "${names[@]}" | grep -F -- "${1:-}")
+((${#names[@]})) || fail "no mutant has '$1' in its name: --list shows the names"
 
 # The mutants are made in a copy. Its files get the time of now, or cargo would take the last mutant of an earlier run for them.
 rm -rf "$work/tree" && mkdir "$work/tree"
@@ -84,7 +86,7 @@ for place in "${!names[@]}"; do
     name=${names[place]} file=${names[place]%%:*}
     cp "$file" "$work/original.rs"
     jq -r --arg name "$name" '.[$name].diff' "$work/mutants.json" | patch --quiet "$file"
-    if [[ $name == *"${1:-}"* ]] && ((taken % ${shard#*/} == ${shard%/*})); then
+    if ((taken % ${shard#*/} == ${shard%/*})); then
         verdict=$(judge "$work/logs/$((place + 1)).log")
         said=$(explanation "$name")
         case $verdict/$said in
@@ -101,7 +103,7 @@ for place in "${!names[@]}"; do
     cp "$work/original.rs" "$file"
 done
 
-((${#verdicts[@]})) || fail "no mutant of the sample has '${1:-}' in its name"
-echo "a sample of $SAMPLE among ${#names[@]} mutants, with seed $SEED${SHARD:+, shard $SHARD}:"
+((${#verdicts[@]})) || fail "shard $shard has none of these ${#names[@]} mutants"
+echo "a sample of $taken among ${#names[@]} mutants, with seed $SEED${SHARD:+, shard $SHARD}:"
 printf '%s\n' "${verdicts[@]}" | sort | uniq -c
 ((${#wrong[@]} == 0)) || fail "$(printf '%s\n' "see ci/model/model-mutants.txt" "${wrong[@]}")"

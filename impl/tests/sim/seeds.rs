@@ -4,6 +4,7 @@
 //! - `SEEDS=1000` runs so many, from `SEED` on;
 //! - `FAILURES=1` stops after so many failures, instead of ten.
 
+use std::fmt::Debug;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
@@ -96,6 +97,16 @@ pub(super) fn run<T: Send>(seeds: Range<u64>, run: impl Fn(u64) -> Result<T, Str
     let failures = in_order(failures);
     assert!(failures.is_empty(), "{} runs failed:\n{}", failures.len(), failures.join("\n"));
     in_order(results)
+}
+
+/// Fails unless 99 runs of 100 have tried what the test is about. The few calls of a run may all be reads by chance, for example.
+pub(super) fn assert_nearly_all<T: Debug>(results: &[T], has_tried: impl Fn(&T) -> bool) {
+    let idle: Vec<_> = results.iter().filter(|it| !has_tried(it)).collect();
+    assert!(
+        idle.len() <= results.len() / 100,
+        "these of {} runs have tried too little: {idle:?}",
+        results.len()
+    );
 }
 
 /// Fails if a server has given its handlers a kind of input, in a role, that no scope of the model gives.
