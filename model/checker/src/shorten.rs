@@ -5,11 +5,20 @@ use std::collections::BTreeSet;
 /// Leaves out parts of `best`, large ones first, until no single item can go (delta debugging, Zeller and Hildebrandt 2002).
 ///
 /// `attempt` takes a run with some of the items. If that run still fails, it returns the items that the run has used.
-pub fn shorten<T: Clone>(mut best: Vec<T>, mut attempt: impl FnMut(&[T]) -> Option<Vec<T>>) -> Vec<T> {
+pub fn shorten<T: Clone>(best: Vec<T>, attempt: impl FnMut(&[T]) -> Option<Vec<T>>) -> Vec<T> {
+    shorten_while(best, attempt, || true)
+}
+
+/// The same, for as long as it `may_go_on`. Even attempts that return at once would take quadratic time, to copy the items.
+pub(crate) fn shorten_while<T: Clone>(
+    mut best: Vec<T>,
+    mut attempt: impl FnMut(&[T]) -> Option<Vec<T>>,
+    may_go_on: impl Fn() -> bool,
+) -> Vec<T> {
     let mut size = best.len().div_ceil(2);
     while size > 0 {
         let (mut from, before) = (0, best.len());
-        while from < best.len() {
+        while from < best.len() && may_go_on() {
             let without = [&best[..from], &best[(from + size).min(best.len())..]].concat();
             match attempt(&without) {
                 Some(found) => best = found,
@@ -40,5 +49,23 @@ impl Choices {
         let is_kept = self.kept.as_ref().is_none_or(|kept| kept.contains(&key));
         self.taken.extend(is_kept.then_some(key));
         is_kept
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    #[test]
+    fn shortening_makes_no_attempt_after_its_budget_and_keeps_what_it_has_gained() {
+        let attempts = Cell::new(0);
+        let attempt = |items: &[u32]| {
+            attempts.set(attempts.get() + 1);
+            items.contains(&999).then(|| items.to_vec())
+        };
+        let best = shorten_while((0..1_000).collect(), attempt, || attempts.get() < 2);
+        assert_eq!((attempts.get(), best), (2, (500..1_000).collect()));
     }
 }

@@ -17,7 +17,7 @@ use crate::sampled::cluster::Clock;
 use crate::sampled::event::{Event, continues};
 use crate::sampled::{Fault, Judging, Run, Setting};
 use crate::scope::Value;
-use crate::shorten::shorten;
+use crate::shorten::shorten_while;
 use crate::system::properties::{BATCHES, NO_PANIC, RECOVERABILITY};
 
 /// No run lasts so long, and no clock is so far off.
@@ -105,7 +105,7 @@ impl Script {
         };
         let steps_left = Cell::new(SHORTENING_STEPS);
         let attempt = |cues: &[Cue], matching| {
-            let left = steps_left.get().checked_sub(cues.len())?;
+            let left = steps_left.take().checked_sub(cues.len())?;
             let (run, taken) = script.play(cues, matching, judging);
             steps_left.set(left.saturating_sub(run.steps.len()));
             run.violates(property).then_some(taken)
@@ -114,7 +114,7 @@ impl Script {
         let with_faults = run.calm_from.and_then(|end| attempt(all.get(..end)?, Matching::Exact));
         let mut best = with_faults.or_else(|| attempt(&all, Matching::Exact))?;
         loop {
-            let shorter = shorten_once(best.clone(), &attempt);
+            let shorter = shorten_once(best.clone(), &attempt, || steps_left.get() > 0);
             if shorter.len() >= best.len() {
                 let steps = best.into_iter().map(|it| (it.at, it.server, it.event)).collect();
                 return Some(Self { steps, ..script });
@@ -173,7 +173,11 @@ impl Script {
 }
 
 /// Tries each way to shorten a run once. `attempt` returns the cues that were taken, if the run still fails.
-fn shorten_once(mut best: Vec<Cue>, attempt: &impl Fn(&[Cue], Matching) -> Option<Vec<Cue>>) -> Vec<Cue> {
+fn shorten_once(
+    mut best: Vec<Cue>,
+    attempt: &impl Fn(&[Cue], Matching) -> Option<Vec<Cue>>,
+    may_go_on: impl Fn() -> bool,
+) -> Vec<Cue> {
     best =
         attempt(&best.iter().flat_map(Cue::singly).collect::<Vec<_>>(), Matching::ByOrigin).unwrap_or(best);
     // A server that stands at once needs no pre-votes.
@@ -186,7 +190,7 @@ fn shorten_once(mut best: Vec<Cue>, attempt: &impl Fn(&[Cue], Matching) -> Optio
     }
     [Matching::ByOrigin, Matching::Alike]
         .into_iter()
-        .fold(best, |best, matching| shorten(best, |cues| attempt(cues, matching)))
+        .fold(best, |best, matching| shorten_while(best, |cues| attempt(cues, matching), &may_go_on))
 }
 
 impl Cue {
