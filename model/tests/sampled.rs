@@ -171,3 +171,14 @@ fn a_central_property_is_at_stake_only_where_a_search_has_seen_rivals() {
         [[false, false], [true, false], [false, true]]
     );
 }
+
+#[test]
+fn shortening_makes_no_attempt_after_its_budget_and_keeps_what_it_has_gained() {
+    let attempts = std::cell::Cell::new(0);
+    let attempt = |items: &[u32]| {
+        attempts.set(attempts.get() + 1);
+        items.contains(&999).then(|| items.to_vec())
+    };
+    let best = model_checker::internal::shorten_while((0..1_000).collect(), attempt, || attempts.get() < 2);
+    assert_eq!((attempts.get(), best), (2, (500..1_000).collect()));
+}

@@ -10,7 +10,7 @@ pub fn shorten<T: Clone>(best: Vec<T>, attempt: impl FnMut(&[T]) -> Option<Vec<T
 }
 
 /// The same, for as long as it `may_go_on`. Even attempts that return at once would take quadratic time, to copy the items.
-pub(crate) fn shorten_while<T: Clone>(
+pub fn shorten_while<T: Clone>(
     mut best: Vec<T>,
     mut attempt: impl FnMut(&[T]) -> Option<Vec<T>>,
     may_go_on: impl Fn() -> bool,
@@ -49,23 +49,5 @@ impl Choices {
         let is_kept = self.kept.as_ref().is_none_or(|kept| kept.contains(&key));
         self.taken.extend(is_kept.then_some(key));
         is_kept
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::cell::Cell;
-
-    use super::*;
-
-    #[test]
-    fn shortening_makes_no_attempt_after_its_budget_and_keeps_what_it_has_gained() {
-        let attempts = Cell::new(0);
-        let attempt = |items: &[u32]| {
-            attempts.set(attempts.get() + 1);
-            items.contains(&999).then(|| items.to_vec())
-        };
-        let best = shorten_while((0..1_000).collect(), attempt, || attempts.get() < 2);
-        assert_eq!((attempts.get(), best), (2, (500..1_000).collect()));
     }
 }
