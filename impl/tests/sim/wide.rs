@@ -225,6 +225,13 @@ fn outages_of_one_follower_after_the_other_cause_no_election() {
     seeds::run(seeds::chosen(4), outages_in_turn);
 }
 
+/// In this run four clients share a short queue, whose losses make them lower the size of their datagrams again and again.
+#[needs::long]
+#[test]
+fn a_change_of_the_datagrams_size_does_not_flood_a_crowded_link() {
+    outages_in_turn(650_800_836).unwrap_or_else(|report| panic!("{report}"));
+}
+
 /// Whether updates are answered before a lagging follower has caught up, although the disk of another server hangs.
 fn goes_on_with_a_lagging_follower(hung_after_leader: usize) -> Result<bool, String> {
     let plan = Plan { clients: 2, keys: false, snapshot_slots: 100_000, ..calm(0).plan };
