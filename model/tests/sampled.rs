@@ -38,6 +38,12 @@ fn long_runs_pass_with_batches_and_hundreds_of_steps_each() {
     assert!(report["steps"].as_u64() > Some(160 * 500) && report["batches"].as_u64() > Some(100), "{said}");
 }
 
+#[test]
+fn a_lagging_server_does_not_fill_the_log_with_repeated_forwards() {
+    let (code, said) = model("simulate --long --seed 300691165 --first 6393 --walks 1");
+    assert_eq!(code, Some(0), "{said}");
+}
+
 /// Runs a command that saves a run. Returns its exit code, and the file.
 fn save(name: &str, command: &str) -> (Option<i32>, String) {
     let file = format!("{}/recorded-{name}.json", env!("CARGO_TARGET_TMPDIR"));

@@ -6,6 +6,7 @@
 
 mod clients;
 mod faults;
+mod forwards;
 mod operator;
 mod oracle;
 pub(super) mod script;
@@ -20,6 +21,7 @@ use crate::system::liveness::DEADLINE_TIMEOUTS;
 use crate::system::properties::RECOVERABILITY;
 use clients::Clients;
 use faults::Faults;
+use forwards::Forwards;
 use operator::Operator;
 use oracle::Oracle;
 
@@ -50,6 +52,8 @@ struct Long<'a, 'b> {
     oracle: Oracle<'a>,
     operator: Operator,
     clients: Clients,
+    /// Once the faults are over.
+    forwards: Option<Forwards>,
     run: &'a mut Run,
 }
 
@@ -66,6 +70,7 @@ impl<'a, 'b> Long<'a, 'b> {
             operator: Operator::default(),
             cluster,
             clients,
+            forwards: None,
             run,
         }
     }
@@ -95,6 +100,9 @@ impl<'a, 'b> Long<'a, 'b> {
         operator::name_new_disks(self.cluster);
         self.clients.ask(self.cluster, may_begin);
         while self.cluster.next_time().map_err(|why| (RECOVERABILITY, why))?.is_some_and(|at| at < end) {
+            if self.forwards.as_mut().is_some_and(|it| it.put_off_next(self.cluster)) {
+                continue;
+            }
             let Some(step) = self.cluster.step() else { break };
             self.note(step)?;
             if let Some(faults) = faults.as_mut().filter(|_| self.run.calm_from.is_none()) {
@@ -110,6 +118,7 @@ impl<'a, 'b> Long<'a, 'b> {
         let faults_end = self.cluster.now;
         self.run.calm_from = Some(self.run.steps.len());
         self.cluster.calm_down();
+        self.forwards = Some(Forwards::after_faults(self.cluster));
         self.clients.add_last();
         loop {
             let calm_for = self.cluster.now - faults_end;
