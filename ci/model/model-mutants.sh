@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # How much `model check` notices: a seeded sample of the changes that `cargo mutants` makes to the handlers, each judged by the default
 # check alone. A survivor fails this script unless ci/model/model-mutants.txt explains it, and so does an explanation of one that is noticed.
-# The sample is the first 60 that compile, in the order of a hash of name and seed. A panic counts as noticed. A check that
-# runs out of time or memory has noticed nothing, so its mutant needs an explanation as a survivor does.
+# The sample is the first 60 that compile, in the order of a hash of name and seed. A panic counts as noticed, and so does a handler
+# of which the check says that it does not return. Otherwise a check that runs out of time or memory has noticed nothing, so its mutant
+# needs an explanation as a survivor does.
 # The explanations are model-labelled, not proved, and a harmless mutant may still cause needless elections.
 # What each check printed is in target/model-mutants/logs.
 #
@@ -60,12 +61,17 @@ judge() {
     prlimit --cpu=$CPU_SECONDS_MAX --as=$MEMORY_BYTES_MAX --core=0 "$work/target/debug/model" check --save "$work/runs" >"$1" 2>&1 || code=$?
     if grep -qE 'panicked at|overflowed its stack' "$1"; then
         code=101
+    elif ((code != 0)) && grep -q 'a handler has not returned' "$1"; then
+        code=endless
+    elif grep -qE 'a process for walks ended with signal: (6|9|24) ' "$1"; then
+        code=137
     fi
     case $code in
         0) echo survived ;;
         10) echo violated ;;
         12) grep -q "'progress' is violated" "$1" && echo violated || echo unreached ;;
         101) echo panic ;;
+        endless) echo endless ;;
         14 | 134 | 137 | 152) echo incomplete ;; # By its own account, out of memory, or out of time.
         *) fail "model check ended with exit code $code: see $1" ;;
     esac
