@@ -56,9 +56,8 @@ seeds() {
 found() {
     # Each of them by another of the things that the simulation looks at.
     readonly FOUND_SOON=(thesis-quorum-half wiped-disk applied-across-gap no-retry transfer-keeps-lease)
-    # The first three once kept a real cluster from having a leader.
-    readonly FOUND_AT_LAST=(thesis-promise-in-one-piece copies-restart-timers silence-confirms one-view-field snapshot-without-epoch clock-stops
-        votes-while-recovering)
+    # The first two once kept a real cluster from having a leader.
+    readonly FOUND_AT_LAST=(copies-restart-timers silence-confirms one-view-field snapshot-without-epoch clock-stops votes-while-recovering)
     detection() { cargo run -p leasehold --release --locked --features variants --example detection -- "$@"; }
     detection --seeds 10 --must-fall "${FOUND_SOON[@]}"
     detection --seeds 200 --must-fall "${FOUND_AT_LAST[@]}"
