@@ -80,7 +80,9 @@ pub fn timely_limit(config: &Config) -> Option<Span> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::{ME, MINE, NOW, OTHER, THIRD, fire, give, give_at, leader, open, sent, with_leases};
+    use crate::testing::{
+        ME, MINE, NOW, OTHER, THIRD, fire, give, give_at, leader, open, promise, propose, sent, with_leases,
+    };
     use crate::{Message, ServerId, Slot, Snapshot, Timer, View};
 
     fn doubt(replica: &mut Replica<u8>, servers: &[ServerId]) {
@@ -116,6 +118,18 @@ mod tests {
             replica.role() == &Role::Follower
         });
         assert_eq!(follows, [false, true]);
+    }
+
+    #[test]
+    fn a_leader_decides_on_a_higher_view_at_its_first_vote_in_that_view_only() {
+        let (mut replica, second) = (bound_without_lease(), View::new(2, ME));
+        refuse(&mut replica, MINE, 0);
+        [ME, OTHER].into_iter().for_each(|from| _ = give(&mut replica, from, promise(second)));
+        // The first vote comes just after the leader has prepared, so the leader stays.
+        for (slot, at) in [(1, 0), (2, 5)] {
+            give_at(&mut replica, THIRD, propose(View::new(3, THIRD), slot, open(slot)), LocalTime(at));
+            assert!(matches!(replica.role(), Role::Leading(it) if it.view == second), "slot {slot}");
+        }
     }
 
     #[test]

@@ -188,7 +188,7 @@ impl Plan {
         }
         // Rare, long faults, to see how the other servers cope.
         Self {
-            // Enough that a promise after a rush does not fit in one message.
+            // Enough that a promise after a rush has many parts.
             clients: 24,
             rush_bytes: if one_of(&[0, 1]) == 0 { 4_000 } else { (64 * plan.datagram_bytes).min(60_000) },
             servers: small(one_of(&[3, 5])),
