@@ -64,6 +64,13 @@ fn the_checkpoints_of_a_lagging_group_do_not_fill_the_disk() {
     run(710_445_532).unwrap_or_else(|failure| panic!("{failure}"));
 }
 
+/// With this seed, the cluster is restored from a backup, and later a server of an earlier cluster joins it.
+#[needs::long]
+#[test]
+fn a_leftover_server_joins_a_restored_cluster() {
+    run(125_672_931).unwrap_or_else(|failure| panic!("{failure}"));
+}
+
 fn run_with_changes_of_members(seed: u64) -> Result<Findings, String> {
     let simulation = Simulation::new(move || Ledger::new(seed.is_multiple_of(2)))
         .updates(ledger::update)

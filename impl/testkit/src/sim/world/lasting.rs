@@ -6,6 +6,7 @@
 use leasehold_engine::clock::millis;
 use leasehold_engine::server::SnapshotPolicy;
 use leasehold_node::node::GROUP;
+use spec::internal::salvage::restored_slot;
 use spec::{Command, Record, Slot, Span, View};
 
 use super::workload::Pace;
@@ -226,7 +227,9 @@ impl World {
     /// Restarts a server on a disk of an earlier cluster, which has chosen other values for more slots.
     pub fn leave_over(&mut self, index: usize) {
         let replica = self.servers[index].process.as_ref().and_then(|process| process.replica(GROUP));
-        let slots = 1..=replica.map_or(0, |it| it.history().last().0) + EARLIER_AHEAD;
+        // The slots that a restore has skipped do not count: no cluster has chosen values for them.
+        let skipped = restored_slot(Slot::NONE).unwrap_or(Slot::LAST);
+        let slots = 1..=replica.map_or(0, |it| it.history().last().0 % skipped.0) + EARLIER_AHEAD;
         self.replace_disk(index);
         let server = &mut self.servers[index];
         (server.is_left_over, server.is_faulty, server.starts_at) = (true, true, self.now);
