@@ -21,6 +21,8 @@
 //! - If any group has no majority, all updates wait, and so do the reads that follow them. Each other group accepts 16 MiB of waiting
 //!   updates. A client or node queues 64 MiB, and then says that it is busy.
 //! - An executor that is not a member of every group passes its program's requests to the leaders. They fail if no leader executes.
+//! - An executor whose database cannot be trusted, as after `recover`, waits for another executor's checkpoint. While no executor with
+//!   a state is up, nobody gets an answer.
 //! - Each leader must reach an executor. While an executor cannot hear a leader, an update can take a second.
 //! - A result is kept for at least a second, and while its client goes on fetching. Results take 64 to 256 MiB of an executor's memory.
 //! - `StateMachine::extension` is ignored, so there is no Redis port, quota or change feed.

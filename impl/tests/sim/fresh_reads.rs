@@ -70,11 +70,13 @@ fn fresh_reads_behind_several_leaders_ask_their_servers() {
     seeds::assert_nearly_all(&counts, |&[_, after_asking]| after_asking > 0);
 }
 
-/// In this run one executor waits for a checkpoint, one is in a slow call, and the third goes down.
+/// In both runs one executor waits for a checkpoint, and a server fails. The third server is in a slow call, or only orders.
 #[needs::long]
 #[test]
 fn an_executor_without_a_state_is_not_expected_to_answer() {
-    run(177_200_842, 3).unwrap_or_else(|report| panic!("{report}"));
+    for seed in [177_200_842, 644_132_126] {
+        run(seed, 3).unwrap_or_else(|report| panic!("{report}"));
+    }
 }
 
 /// In this run a fresh read waits behind an earlier read at a slow executor, and begins when all else has come to rest.

@@ -157,6 +157,12 @@ impl Merged {
             });
         }
     }
+
+    /// The running executors among some servers.
+    fn executors(&self, servers: &[usize]) -> impl Iterator<Item = &Process> {
+        let executors = servers.iter().filter(|&&it| it >= self.first_executor);
+        executors.filter_map(|&it| self.processes[it].as_ref())
+    }
 }
 
 impl Workload for Merged {
@@ -218,10 +224,13 @@ impl Workload for Merged {
         self.processes[server].as_ref()?.wakes()
     }
 
+    fn waits_for_checkpoint(&self, servers: &[usize]) -> bool {
+        self.executors(servers).map(Process::has_state).max() == Some(false)
+    }
+
     fn waits_for_sole_executor(&self, servers: &[usize], now: i64) -> bool {
-        let executors = servers.iter().filter(|&&it| it >= self.first_executor);
-        let processes = executors.filter_map(|&it| self.processes[it].as_ref());
-        matches!(processes.filter(|it| it.has_state()).collect::<Vec<_>>()[..], [sole] if sole.is_in_call(now))
+        let with_state: Vec<_> = self.executors(servers).filter(|it| it.has_state()).collect();
+        matches!(with_state[..], [sole] if sole.is_in_call(now))
     }
 
     fn is_changing_members(&self) -> bool {

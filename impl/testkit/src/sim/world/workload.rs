@@ -147,6 +147,11 @@ pub trait Workload: Any {
         None
     }
 
+    /// Whether some of these servers are executors, and all of those executors wait for a checkpoint.
+    fn waits_for_checkpoint(&self, _servers: &[usize]) -> bool {
+        false
+    }
+
     /// Whether the only one of these servers that has the user's state machine is in a call of it.
     fn waits_for_sole_executor(&self, _servers: &[usize], _now: i64) -> bool {
         false
