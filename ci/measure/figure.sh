@@ -89,10 +89,6 @@ peers() {
     cp "$raw/peers/updates.svg" docs/measurements
 }
 
-million-keys() {
-    compare million --rounds 3 --seconds 3 --warm-up 1 --work updates --clients 256 --keys 1000000 --only leasehold,openraft,omnipaxos
-}
-
 fail-over() {
     compare fail-over --rounds 3 --work fail-over,standstill,replacement --only leasehold,etcd,openraft,omnipaxos
     cp "$raw/fail-over/replacement.svg" docs/measurements
@@ -108,12 +104,6 @@ several-leaders() {
     build_programs
     "$target/release/benches" figures 004-6.1 --out "$raw/figures" >&2
     tables several_leaders --raw-input --slurp "$raw/figures/004-6.1.csv"
-}
-
-storms() {
-    ci/cluster/torture.sh --json --minutes 10 | grep -v '^installing ' >"$raw/storm-1.json"
-    ci/cluster/torture.sh --json --minutes 5 --groups 3 >"$raw/storm-3.json"
-    tables storms --slurp "$raw"/storm-{1,3}.json
 }
 
 elections() {

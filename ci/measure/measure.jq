@@ -62,7 +62,3 @@ def several_leaders:
     split("\n") | map(split(",") | select(.[4] == "real") | .[:4] | map(tonumber) | {groups: .[0], clients: .[1], rate: .[2], mean: .[3]})
     | header(["groups", "highest rate, updates/s", "mean latency of a single client"]),
       (group_by(.groups)[] | [.[0].groups, (map(.rate) | max | whole), (min_by(.clients).mean | milliseconds)] | row);
-
-def storms:
-    header(["groups", "servers", "minutes", "longest silence, ms"]),
-    (.[] | [.groups, .servers, (.seconds / 60 | floor), .silent_ms] | map(. // 0 | whole) | row);
