@@ -84,7 +84,7 @@ fn run_until(
     world: &mut World,
     begins: bool,
     what: &str,
-    holds: impl Fn(&World) -> bool,
+    mut holds: impl FnMut(&World) -> bool,
 ) -> Result<(), String> {
     let deadline = world.now + millis(200_000).0;
     while !holds(world) {
@@ -152,12 +152,23 @@ fn transfer(seed: u64) -> Result<(), String> {
 
     let replica = world.servers[leader].process.as_ref().unwrap().replica(GROUP).unwrap();
     let (has, chosen) = (status(world, far).committed, replica.history().committed());
-    let log: usize = replica.history().above(has).map(|(_, it)| it.command.size_bytes()).sum();
-    let needed = (log + if replica.history().base() > has { MISSED_BYTES } else { 0 }) as u64;
+    let log: Vec<_> =
+        replica.history().above(has).map(|(slot, it)| (slot, it.command.size_bytes())).collect();
     let offered = |world: &World| routes_to(world, far).map(|it| it.offered_bytes).sum::<u64>();
     let (begun, before) = (world.now, offered(world));
     world.heal();
-    run_until(world, false, "the transfer", |it| status(it, far).applied >= chosen)?;
+    // The slots that only a snapshot can bring. A late request may have the leader drop its log during the transfer.
+    let mut dropped = None;
+    run_until(world, false, "the transfer", |it| {
+        let Status { committed, applied, .. } = status(it, far);
+        let base = it.servers[leader].process.as_ref().unwrap().replica(GROUP).unwrap().history().base();
+        if committed < base {
+            dropped = Some(committed.next()..=base);
+        }
+        applied >= chosen
+    })?;
+    let values = log.iter().filter(|(slot, _)| dropped.as_ref().is_none_or(|it| !it.contains(slot)));
+    let needed = (values.map(|it| it.1).sum::<usize>() + dropped.as_ref().map_or(0, |_| MISSED_BYTES)) as u64;
     let sent = (offered(world) - before)
         .saturating_sub((world.now - begun).unsigned_abs() * IDLE_BYTES_PER_SECOND / 1_000_000_000);
     // Headers take a quarter of the shortest datagrams. In so short a transfer, the losses that end slow start weigh more.
@@ -283,4 +294,11 @@ fn slow_start_does_not_double_again_while_a_loss_is_not_yet_found() {
 #[test]
 fn the_pacer_does_not_flood_a_link_after_a_pause() {
     transfer(727_736_430).unwrap_or_else(|report| panic!("{report}"));
+}
+
+/// In this run a late request completes a snapshot's interval, while the leader sends the log that the snapshot covers.
+#[needs::long]
+#[test]
+fn a_catch_up_goes_on_by_snapshot_if_the_leader_drops_its_log_meanwhile() {
+    transfer(821_238_546).unwrap_or_else(|report| panic!("{report}"));
 }
