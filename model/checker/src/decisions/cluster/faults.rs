@@ -8,6 +8,7 @@ use super::disk::Disk;
 use super::machine::{Machine, State};
 use super::oracle::RESOLVES;
 use super::server::{Process, Server};
+use super::surroundings::Surroundings;
 use super::{Cluster, RECOVER_FORGETS, SALVAGE_TRUSTS_ALL, TERM};
 
 const FAULTS_FOR: i64 = 16 * TERM;
@@ -259,7 +260,7 @@ impl Cluster {
                     || dispute.agreed.max(dispute.range.from) >= it.around.oracle.restored.0
             };
             !it.around.setting.has_database
-                && !it.around.oracle.is_mistake_skipped
+                && it.around.oracle.skipped_mistake.is_empty()
                 && it.right_copies().count() == it.servers.len()
                 && it.servers.iter().any(|server| server.disk.trust.dispute().is_some_and(is_comparable))
         };
@@ -319,6 +320,17 @@ impl Cluster {
         !stranded.is_empty() && 2 * able.len() <= voters.len().into()
     }
 
+    /// The most of these copies that can bear each other out.
+    fn witnesses(&self, copies: &[ServerId]) -> usize {
+        let Surroundings { oracle, setting, .. } = &self.around;
+        let witnesses = copies.iter().copied().filter(|&it| !oracle.no_witnesses.contains(it));
+        let disputed = |id: ServerId| self.servers[usize::from(id.0)].disk.trust.dispute().map(|it| it.range);
+        let has_hash =
+            |id, range| !(setting.is_merged && oracle.skipped_mistake.contains(id)) || disputed(id) == range;
+        let with_hash = |range| witnesses.clone().filter(|&it| has_hash(it, range)).count();
+        witnesses.clone().map(disputed).map(with_hash).max().unwrap_or(0)
+    }
+
     fn demand_reads(&mut self) {
         if self.do_reads_return() {
             return;
@@ -328,7 +340,7 @@ impl Cluster {
         let last = self.around.oracle.last();
         let is_current = |it: &&Server| it.machine.state.slot == last && !self.is_stranded(it);
         let current: Vec<_> = self.right_copies().filter(is_current).map(|it| it.id).collect();
-        let witnesses = current.iter().filter(|&&it| !self.around.oracle.no_witnesses.contains(it)).count();
+        let witnesses = self.witnesses(&current);
         if witnesses >= 2
             && witnesses > self.around.oracle.tainted.len().into()
             && !self.needs_stranded_voter()

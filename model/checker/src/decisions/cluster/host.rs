@@ -213,7 +213,7 @@ impl Host {
                 (machine.state, machine.results) = (image.state, LiteMap::new());
             }
         }
-        around.oracle.on_restore(slot);
+        around.oracle.on_restore(me, slot);
         self.applier.on_snapshot(slot, image.last_update);
         self.hashes.restore(slot.0, image.hash, image.begun);
         if !around.setting.is_merged {

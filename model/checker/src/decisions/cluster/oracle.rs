@@ -7,7 +7,8 @@
 //!   at a restart. Neither need be a witness, and the operator must decide unless two or more witnesses outnumber the wrong copies.
 //! - A disputed copy takes and gives no snapshot. So a server that lags behind the leader's log is *stranded*: it cannot know whether the
 //!   slots that it lacks have updates. The operator must decide if a majority needs that server, and cannot trust its copy.
-//! - Behind several leaders, a copy has no hash of the slots before the checkpoint that it has restored. A difference may lie there.
+//! - Behind several leaders, a copy has no hash of the slots before the checkpoint that it has restored, except for its disputed range. A
+//!   difference may lie there, and two copies that dispute different ranges there cannot bear each other out.
 //! - Two servers may begin one read before either can have heard of the other. Behind several leaders, one more may try after a second.
 
 use std::collections::BTreeSet;
@@ -41,8 +42,8 @@ pub(super) struct Oracle {
     mistake: Option<Slot>,
     pub(super) tainted: ServerSet,
     masked_to: Slot,
-    /// Whether a copy has restored a snapshot from after the mistake, and so has no result of that slot.
-    pub(super) is_mistake_skipped: bool,
+    /// The copies that have restored a snapshot from after the mistake, and so have no result of that slot.
+    pub(super) skipped_mistake: ServerSet,
     /// The latest snapshot that a copy has restored.
     pub(super) restored: Slot,
     /// The servers that need not be witnesses, and the right ones that have seen another agree since the mistake.
@@ -225,9 +226,11 @@ impl Oracle {
         }
     }
 
-    pub(super) fn on_restore(&mut self, slot: Slot) {
+    pub(super) fn on_restore(&mut self, server: ServerId, slot: Slot) {
         self.restored = self.restored.max(slot);
-        self.is_mistake_skipped |= self.mistake.is_some_and(|it| it <= slot);
+        if self.mistake.is_some_and(|it| it <= slot) {
+            self.skipped_mistake.insert(server);
+        }
     }
 
     pub(super) fn on_miscount(&mut self, server: ServerId, slot: Slot) {
