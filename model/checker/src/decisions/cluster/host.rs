@@ -311,7 +311,7 @@ impl Host {
             let mut against = ServerSet::EMPTY;
             for (&peer, claim) in claims.iter().filter(|(peer, _)| self.members.contains(**peer)) {
                 if claim.hash == own {
-                    around.oracle.on_agreement(me, peer, Slot(range.to));
+                    around.oracle.on_agreement(me, peer, Slot(range.to), self.members);
                 } else {
                     around.oracle.on_difference(me, peer, range.to);
                     against.insert(peer);

@@ -3,6 +3,7 @@
 //! It does not demand what no server can know:
 //! - A wrong copy answers, and its state spreads, until it has seen the hash of a right member differ.
 //! - A mistake is *masked* if its result is never compared, while later results are and agree. A state up to there passes for right.
+//! - So is a mistake that all members have, for an heir that has seen no hash differ. That heir then passes for a witness.
 //! - A copy that has restored a peer's snapshot may only repeat that peer, and a database without `recall` loses its results
 //!   at a restart. Neither need be a witness, and the operator must decide unless two or more witnesses outnumber the wrong copies.
 //! - A disputed copy takes and gives no snapshot. So a server that lags behind the leader's log is *stranded*: it cannot know whether the
@@ -108,12 +109,12 @@ impl Oracle {
         }
     }
 
-    /// The same, and the two are equal.
-    pub(super) fn on_agreement(&mut self, server: ServerId, peer: ServerId, slot: Slot) {
+    /// The same, and the two are equal. The server knows of these `members`.
+    pub(super) fn on_agreement(&mut self, server: ServerId, peer: ServerId, slot: Slot, members: ServerSet) {
         match [server, peer].map(|it| self.tainted.contains(it)) {
             _ if self.mistake.is_none_or(|it| slot < it) => {}
             [false, false] => self.seconded.insert(server),
-            [true, true] => {}
+            [true, true] if self.has_differed(server) || !members.without(self.tainted).is_empty() => {}
             _ if self.warned_by.get(&server).is_some_and(|it| it.contains(peer)) => {}
             _ => self.masked_to = self.masked_to.max(slot),
         }
