@@ -217,7 +217,7 @@ impl Host {
         self.applier.on_snapshot(slot, image.last_update);
         self.hashes.restore(slot.0, image.hash, image.begun);
         if !around.setting.is_merged {
-            self.copies.on_snapshot(image.inherited);
+            self.copies.on_snapshot(image.inherited, take == RestorePlan::All);
         } else if take == RestorePlan::All {
             self.copies.on_checkpoint(slot.0);
         }
