@@ -243,6 +243,13 @@ fn a_change_of_the_datagrams_size_does_not_flood_a_crowded_link() {
     outages_in_turn(650_800_836).unwrap_or_else(|report| panic!("{report}"));
 }
 
+/// In this run four clients share a queue of 6 kB, on a path that carries only the shortest datagrams.
+#[needs::long]
+#[test]
+fn the_least_windows_of_short_datagrams_do_not_flood_a_crowded_link() {
+    outages_in_turn(823_856_306).unwrap_or_else(|report| panic!("{report}"));
+}
+
 /// Whether updates are answered before a lagging follower has caught up, although the disk of another server hangs.
 fn goes_on_with_a_lagging_follower(hung_after_leader: usize) -> Result<bool, String> {
     let plan = Plan { clients: 2, keys: false, snapshot_slots: 100_000, ..calm(0).plan };
