@@ -424,6 +424,12 @@ impl Applier {
         }
     }
 
+    /// Whether a group's running hash goes on from that of a snapshot, whose state up to `inherited` is a peer's. If not, the hash is
+    /// void: a disputed database that keeps its state would pass off the peer's results as its own.
+    pub fn adopts_hash(&self, plan: RestorePlan, slot: Slot, inherited: u64) -> bool {
+        plan == RestorePlan::All || inherited < slot.0 || self.trust.vouches_for(slot)
+    }
+
     /// Whether the state is that of [`Self::position`]. A database that is ahead of it may yet turn out to be another cluster's.
     #[inline]
     pub fn is_current(&self) -> bool {

@@ -215,7 +215,11 @@ impl Host {
         }
         around.oracle.on_restore(me, slot);
         self.applier.on_snapshot(slot, image.last_update);
-        self.hashes.restore(slot.0, image.hash, image.begun);
+        let mut hash = image.hash;
+        if !around.setting.is_merged && !self.applier.adopts_hash(take, slot, image.inherited) {
+            hash.1.on_incomparable();
+        }
+        self.hashes.restore(slot.0, hash, image.begun);
         if !around.setting.is_merged {
             self.copies.on_snapshot(image.inherited, take == RestorePlan::All);
         } else if take == RestorePlan::All {
