@@ -3,7 +3,6 @@
 use spec::internal::apply::{Applier, MachineInfo, RestorePlan, Step, StopReason, StoredTrust, Trust};
 use spec::internal::checkpoint::replay;
 use spec::internal::copies::{Claim, Copies, Halt, Range};
-use spec::internal::copies::{Claim, Copies, Range};
 use spec::internal::lineage::{Lineage, are_apart};
 use spec::internal::read_index::Reads;
 use spec::internal::salvage::{Disk, Founding, salvage};
