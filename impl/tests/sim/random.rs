@@ -36,6 +36,11 @@ fn run_store(plan: &Plan) -> Result<Findings, String> {
     world.run()
 }
 
+fn run_under_circumstances(seed: u64) -> Result<Findings, String> {
+    let plan = Plan { faults_for: millis(8_000), ..Plan::of_seed(seed) };
+    ledger::world(&plan, Faults::default()).under_circumstances(Circumstances::draw(&plan)).run()
+}
+
 /// Runs the plans of `count` seeds, unless others are chosen. Returns the sum of their findings if the seeds are representative.
 fn run_all(count: u64, plan: impl Fn(u64) -> Plan + Sync) -> Option<Findings> {
     let chosen = seeds::chosen(count);
@@ -84,10 +89,7 @@ fn so_it_is_if_any_server_answers_reads() {
 #[needs::long]
 #[test]
 fn so_it_is_with_any_quorums_and_lease_and_with_faults_in_the_first_second() {
-    seeds::run(seeds::chosen(6), |seed| {
-        let plan = Plan { faults_for: millis(8_000), ..Plan::of_seed(seed) };
-        ledger::world(&plan, Faults::default()).under_circumstances(Circumstances::draw(&plan)).run()
-    });
+    seeds::run(seeds::chosen(6), run_under_circumstances);
 }
 
 #[needs::long]
@@ -117,6 +119,14 @@ fn a_leader_with_a_hung_disk_does_not_hold_up_a_quorum_that_it_cannot_reach() {
 #[test]
 fn one_of_two_voters_whose_repair_cannot_end_is_recovered_and_nothing_is_lost() {
     run_ledger(Plan::of_seed(676_077_844), false).unwrap_or_else(|report| panic!("{report}"));
+}
+
+/// In this run five voters with a phase-2 quorum of four become four, and one of the four loses its disk.
+#[needs::long]
+#[test]
+fn a_lost_disk_is_recovered_after_a_removal_has_left_a_quorum_of_all_voters() {
+    let findings = run_under_circumstances(645_036_788).unwrap_or_else(|report| panic!("{report}"));
+    assert!(findings.disks_recovered > 0, "{findings:?}");
 }
 
 #[needs::long]

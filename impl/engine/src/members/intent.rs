@@ -12,7 +12,8 @@ use super::Contacts;
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Intent {
-    /// The minimum phase 1 quorum. By default, it is a majority or, if `phase2_quorum` is set, the smallest that intersects phase 2.
+    /// The minimum phase 1 quorum. By default, it is a majority or, if `phase2_quorum` is set, the smallest that intersects phase 2,
+    /// but at least two: no lost disk is recovered while one server is a quorum.
     pub phase1_quorum: Option<u8>,
     /// The phase 2 quorum. By default, it is a majority.
     pub phase2_quorum: Option<u8>,
@@ -39,7 +40,7 @@ impl Intent {
         let majority = Membership::of(voters).phase2_quorum;
         let has_slack = phase1_quorum.saturating_add(phase2_quorum) > voters.len() + 1;
         Self {
-            phase1_quorum: has_slack.then_some(phase1_quorum),
+            phase1_quorum: (has_slack || phase1_quorum == 1).then_some(phase1_quorum),
             phase2_quorum: (!has_slack || phase2_quorum != majority).then_some(phase2_quorum),
             candidates,
             vacated,
@@ -59,7 +60,7 @@ impl Intent {
             return (majority, majority);
         }
         let phase2 = self.phase2_quorum.map_or(majority, |quorum| quorum.min(count));
-        ((count + 1 - phase2).max(self.phase1_quorum.unwrap_or(0).min(count)), phase2)
+        ((count + 1 - phase2).max(self.phase1_quorum.unwrap_or(2).min(count)), phase2)
     }
 
     /// The bytes for [`Epoch::contacts`].
@@ -104,8 +105,31 @@ mod tests {
     #[test]
     fn a_quorum_is_kept_through_sizes_at_which_it_is_a_majority() {
         assert_eq!(through(3, (1, 3), &[4, 5, 4, 3]), [(2, 3), (3, 3), (2, 3), (1, 3)]);
-        assert_eq!(through(4, (2, 3), &[3]), [(1, 3)]);
+        assert_eq!(through(4, (2, 3), &[3]), [(2, 3)]);
         assert_eq!(through(3, (2, 2), &[4, 5, 3]), [(3, 3), (3, 3), (2, 2)]);
+    }
+
+    #[test]
+    fn no_change_of_voters_makes_one_server_a_quorum() {
+        for voters in 2..=7 {
+            for phase2 in 2..=voters {
+                for phase1 in (voters + 1 - phase2).max(2)..=voters {
+                    let seen = through(voters, (phase1, phase2), &[7, 6, 5, 4, 3, 2, 3]);
+                    assert!(
+                        seen.iter().all(|it| it.0.min(it.1) > 1),
+                        "({phase1}, {phase2}) of {voters}: {seen:?}"
+                    );
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_phase_1_quorum_of_one_that_an_earlier_release_recorded_is_kept() {
+        let membership = Membership { phase1_quorum: 1, phase2_quorum: 3, ..Membership::of(first(3)) };
+        let contacts = Intent { phase2_quorum: Some(3), ..Intent::default() }.after(&Contacts::new());
+        let epoch = Epoch { name: Slot(1), membership, contacts, removed: ServerSet::EMPTY };
+        assert_eq!(Intent::of(&epoch).membership(first(3), ServerSet::EMPTY), epoch.membership);
     }
 
     #[test]
