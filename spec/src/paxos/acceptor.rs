@@ -6,6 +6,7 @@ use crate::extensions::report::Part;
 use crate::paxos::participation::Permit;
 use crate::replica::{Replica, Role};
 use crate::rules::Rules;
+use crate::rules::fix::Fix;
 use crate::types::command::{Command, Value};
 use crate::types::effect::Effects;
 use crate::types::history::Slot;
@@ -86,7 +87,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             return;
         }
         if !self.has_room_ahead(slot) {
-            return; // Too far ahead to remember; this server catches up first.
+            return self.on_propose_without_room(view, (slot, command), committed, now, effects);
         }
         let voted = self.durable.history.entry(slot).is_some_and(|entry| entry.view == view);
         if !voted {
@@ -99,6 +100,25 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
         effects.send_when_durable(view.leader, Message::Accept { view, slot });
         self.on_committed(view, committed, now, effects);
+    }
+
+    /// The proposal is too far ahead to remember, unless its own commit mark makes room. Otherwise this server catches up first.
+    fn on_propose_without_room(
+        &mut self,
+        view: View,
+        (slot, command): (Slot, Command<V>),
+        committed: Slot,
+        now: LocalTime,
+        effects: &mut Effects<V>,
+    ) {
+        let before = self.history().committed();
+        if !self.rules.lacks(Fix::CommitMarkMakesRoom) {
+            self.learn_marked(view, committed, now, effects);
+        }
+        if self.history().committed() > before {
+            // Through every check again, because a chosen value may have ended the epoch.
+            self.receive(view.leader, Message::Propose { view, slot, command, committed }, now, effects);
+        }
     }
 
     /// Whether a vote for the slot keeps what is voted for ahead of what is committed within its limits. The next slot to be
@@ -156,6 +176,20 @@ mod tests {
             !give(&mut replica, OTHER, propose).is_empty()
         };
         assert_eq!([2, 3, 4, 5].map(&mut votes), [true, true, false, false]);
+    }
+
+    #[test]
+    fn the_commit_mark_of_a_proposal_makes_room_for_its_vote() {
+        let mut replica = start(Config { window: 1, slots_ahead_max: 1, ..three() });
+        let view = View::new(1, OTHER);
+        give(&mut replica, OTHER, propose(view, 1, open(1)));
+        let mut answers = |slot, committed| {
+            let (command, committed) = (open(slot), Slot(committed));
+            sent(&give(&mut replica, OTHER, Message::Propose { view, slot: Slot(slot), command, committed }))
+        };
+        assert_eq!(answers(2, 0), []);
+        assert_eq!(answers(2, 1), [(OTHER, Message::Accept { view, slot: Slot(2) })]);
+        assert_eq!(answers(5, 4), [], "the mark commits no slot without a vote");
     }
 
     // It would learn nothing: its view is not below the promised one, and time alone is in its way.

@@ -7,4 +7,6 @@ pub enum Fix {
     ConfirmedReadAsksNoRound,
     /// A server that lacks an epoch asks each leader or candidate of a later epoch for that, and not only the one of the highest view.
     EachLaterLeaderIsAsked,
+    /// An acceptor without room for a proposal first learns what that proposal marks as chosen.
+    CommitMarkMakesRoom,
 }

@@ -21,7 +21,7 @@ impl Rules for RulesOf {
     fn lacks(&self, fix: Fix) -> bool {
         self.format
             <= match fix {
-                Fix::ConfirmedReadAsksNoRound | Fix::EachLaterLeaderIsAsked => 12,
+                Fix::ConfirmedReadAsksNoRound | Fix::EachLaterLeaderIsAsked | Fix::CommitMarkMakesRoom => 12,
             }
     }
 
