@@ -42,7 +42,7 @@ const REACHED_IN: &[(&str, &str)] = &[
         "a proposal that was held back is sent",
         "servers=3; slots=2; updates=2; views=2; limits.window_values=1",
     ),
-    ("a proposal is too many slots ahead", "slots=2; updates=2; limits.slots_ahead_max=1"),
+    ("a proposal is too many slots ahead", "servers=3; slots=2; updates=2; limits.slots_ahead_max=1"),
     ("a proposal is too many bytes ahead", "servers=3; slots=4; updates=4; limits.window_values=1"),
     ("a promise has no room for a chosen value", "slots=2; updates=2; views=2; catch_up_max=1"),
     (
