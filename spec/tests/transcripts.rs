@@ -7,7 +7,7 @@
 //!
 //! | command | what happens |
 //! | --- | --- |
-//! | `servers 3 lease 8 grant 12 window 2` | starts afresh; all but the number may be left out |
+//! | `servers 3 lease 8 grant 12 window 2 ahead 2` | starts afresh; all but the number may be left out |
 //! | `servers 3 founders 2` | the third takes part once a change of the members names it |
 //! | `timeout 1 election` | a timer runs out: `election`, `renew`, `retry` or `forward` |
 //! | `submit 0 open 7`, `submit 0 update 5 session 1 sequence 2` | a client asks server 0 |

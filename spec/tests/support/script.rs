@@ -322,6 +322,7 @@ fn config(servers: u8, options: &[&str]) -> Result<Config, Fault> {
             "lease" => config.lease_term = Span(number(value)?),
             "grant" => config.grant_term = Span(number(value)?),
             "window" => config.window = number(value)?,
+            "ahead" => config.slots_ahead_max = number(value)?,
             "catch-up" => config.catch_up_max = number(value)?,
             "part" => config.part_bytes = number(value)?,
             "sessions" => config.sessions_max = number(value)?,
