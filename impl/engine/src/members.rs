@@ -213,7 +213,7 @@ pub fn explain(refusal: Refusal) -> String {
         ),
         Refusal::Missing(servers) => format!(
             "in the new membership, {} did not answer the leader recently or fell too far behind, and without them there \
-             is no majority. Start them, or replace them first",
+             is no majority. Start them, let them catch up, or replace them first",
             name(servers)
         ),
     }

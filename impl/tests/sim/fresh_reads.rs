@@ -86,6 +86,13 @@ fn a_leader_that_needs_a_snapshot_hands_over_to_a_voter_that_needs_its_vote() {
     run(291_332_884, 1).unwrap_or_else(|report| panic!("{report}"));
 }
 
+/// In this run the members are to change while a voter that they need is fetching a large snapshot.
+#[needs::long]
+#[test]
+fn no_change_of_members_leaves_a_majority_that_waits_for_a_snapshot() {
+    run(308_039_674, 1).unwrap_or_else(|report| panic!("{report}"));
+}
+
 /// In this run a leader's clock stands still, and is set right during a sync that hangs for seconds.
 #[needs::long]
 #[test]

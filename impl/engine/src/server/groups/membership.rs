@@ -86,11 +86,14 @@ impl<S: StateMachine> Roster<'_, S> {
             .then_some(home)
     }
 
-    /// This server, and those that are alive and at most a window behind it.
+    /// This server, and those that are alive and could soon take part in a new epoch. Being within a window is not enough: a server
+    /// votes above a gap too, and the gap may need a snapshot.
     fn ready(&self) -> ServerSet {
         let replica = &self.group.replica;
         let least = Slot(replica.history().committed().0.saturating_sub(replica.config().window as u64));
-        let mut ready = self.peers.who_has(least, self.group.id, self.alive_since());
+        let near = self.peers.who_has(least, self.group.id, self.alive_since());
+        let mut ready: ServerSet =
+            near.iter().filter(|&it| !self.survey.lacks_values(self.group.id, it, self.now)).collect();
         ready.insert(replica.config().me);
         ready
     }

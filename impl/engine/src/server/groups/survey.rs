@@ -263,12 +263,20 @@ impl Survey {
     /// Whether a server is catching up, or has been silent while the group went on.
     pub(crate) fn lags(&self, group: u16, server: ServerId, now: LocalTime) -> bool {
         let Some(Answers { heard, chosen, .. }) = self.groups.get(&group) else { return false };
-        heard.get(&server).is_some_and(|Heard { status, at, .. }| {
-            chosen.is_ahead_of(
-                status.applied,
-                if now - *at < SILENT_AFTER { *at - self.round_trip } else { now },
-            )
-        })
+        heard.get(&server).is_some_and(|it| chosen.is_ahead_of(it.status.applied, self.judged_at(it, now)))
+    }
+
+    /// Whether a server lags in what it has committed, whatever its state machine has applied. Without a status it has shown nothing.
+    pub(crate) fn lacks_values(&self, group: u16, server: ServerId, now: LocalTime) -> bool {
+        let Some(Answers { heard, chosen, .. }) = self.groups.get(&group) else { return false };
+        let shown = heard.get(&server).map(|it| (it.status.committed, self.judged_at(it, now)));
+        let (committed, at) = shown.unwrap_or((Slot::NONE, now));
+        chosen.is_ahead_of(committed, at)
+    }
+
+    /// The time for which a status stands: when it was made, or now if its server has been silent since.
+    fn judged_at(&self, &Heard { at, .. }: &Heard, now: LocalTime) -> LocalTime {
+        if now - at < SILENT_AFTER { at - self.round_trip } else { now }
     }
 
     /// Decides anew whether this server may be switched off.
