@@ -140,7 +140,8 @@ def main(script: str, arguments: list[str]) -> bool:
     offered = [piece for piece in pieces if piece.tier == tier]
     if tier == "soak" and options.names:  # A name that only the release has needs no flag.
         taken = {name for piece in offered for name in (piece.entry, piece.name)}
-        offered += [piece for piece in pieces if piece.tier == "release" and piece.name not in taken]
+        others = [piece for piece in pieces if piece.tier == "release" and piece.name not in taken]
+        offered += [piece for piece in others if piece.entry not in taken.intersection(options.names)]
     chosen = select(offered, options.names)
     if options.status:
         tree = Tree()

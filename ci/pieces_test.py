@@ -141,6 +141,12 @@ class Runner(Repository):
         ended = subprocess.run(command, cwd=self.root, stdout=writer, stderr=subprocess.PIPE, check=False)
         self.assertEqual(ended.stderr, b"")
 
+    def test_a_name_of_both_tiers_selects_no_shard_of_the_release(self):
+        (self.root / "ci/pieces.toml").write_text(TABLE.replace("fixed = ", "two = "))
+        self.expect("full two", 0)
+        self.expect("full two.1", 0)
+        self.assertEqual(self.read("ran"), "fixed\n1/2\n")
+
     def test_unknown_names_are_errors(self):
         self.expect("measure mistyped", 1, "'c'")
         self.expect("full --release three", 1, "these: one two")

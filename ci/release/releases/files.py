@@ -48,6 +48,13 @@ updates = 2
 lease = true
 limits = { opens = true, slow_rounds = 1 }
 """
+# Runs outside a scope, one for each way in which `replay` takes such a run again.
+RECORDED_RUNS = {
+    "long": "simulate --long --seed 7 --walks 500 --variant thesis-promise-despite-lease",
+    "timely-quorum": "simulate --timely-quorum --seed 7 --walks 200 --variant doubt-unseats",
+    "whole-servers": "decisions --variant hung-leader-stays",
+    "small-model": "decisions --variant syncs-unknown",
+}
 QUOTA_BYTES = 123_456_789
 
 
@@ -118,18 +125,20 @@ def write_cluster(program, groups, to):
 
 def write_counterexamples(program, to):
     def save(name, *words):
-        ended = subprocess.run([program, "check", *words, "--save", f"{name}.json"], cwd=to, capture_output=True, text=True)
+        ended = subprocess.run([program, *words, "--save", f"{name}.json"], cwd=to, capture_output=True, text=True)
         if ended.returncode != 10:
             sys.exit(f"{name}: exit code {ended.returncode}: {ended.stderr}")
 
     for variant in VARIANTS:
-        save(variant, "--variant", variant)
+        save(variant, "check", "--variant", variant)
     (to / "scope.toml").write_text(SCOPE)
-    save("scope", "--scope", "scope.toml", "--variant", VARIANTS[0])
+    save("scope", "check", "--scope", "scope.toml", "--variant", VARIANTS[0])
     (to / "limits.toml").write_text(SCOPE_WITH_LIMITS)
-    save("limits", "--scope", "limits.toml", "--variant", VARIANTS[0])
+    save("limits", "check", "--scope", "limits.toml", "--variant", VARIANTS[0])
     (to / "session.toml").write_text(SCOPE_WITH_SESSION)
-    save("session", "--scope", "session.toml", "--variant", VARIANTS[0])
+    save("session", "check", "--scope", "session.toml", "--variant", VARIANTS[0])
+    for name, line in RECORDED_RUNS.items():
+        save(f"recorded-{name}", *line.split())
 
 
 if __name__ == "__main__":
