@@ -39,6 +39,7 @@ fn the_reports_keep_their_keys() {
     let saved = recorded::directory("06474b6").join("thesis-quorum-half.json");
     std::fs::copy(saved, here.join("saved.json")).expect("it is recorded");
     let broken = "--variant evicted-session-applied --json";
+    let broken_lease = "--variant thesis-promise-despite-lease --save recorded.json --json";
     for (source, line, code) in [
         ("check", "check evicted --json", 0),
         ("check, violated", &format!("check evicted {broken}"), 10),
@@ -51,6 +52,10 @@ fn the_reports_keep_their_keys() {
         ("simulate", "simulate --scope evicted --seed 1 --walks 20 --json", 0),
         ("simulate, violated", &format!("simulate --scope evicted --seed 1 --walks 5000 {broken}"), 10),
         ("simulate --timed", "simulate --timed --seed 1 --walks 2 --json", 0),
+        ("simulate --long", "simulate --long --seed 7 --walks 2 --json", 0),
+        ("simulate --long, violated", &format!("simulate --long --seed 7 --walks 500 {broken_lease}"), 10),
+        ("replay of a recorded run", "replay recorded.json --json", 10),
+        ("simulate --timely-quorum", "simulate --timely-quorum --seed 7 --walks 2 --json", 0),
         ("decisions", "decisions --json", 0),
         ("decisions, violated", "decisions --variant heir-is-witness --json", 10),
         ("variants", "variants evicted-session-applied --json", 0),
