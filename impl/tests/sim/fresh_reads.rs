@@ -93,6 +93,13 @@ fn no_change_of_members_leaves_a_majority_that_waits_for_a_snapshot() {
     run(308_039_674, 1).unwrap_or_else(|report| panic!("{report}"));
 }
 
+/// In this run a follower promises late, to a leader that then pauses and goes mute, and so never acknowledges the promise.
+#[needs::long]
+#[test]
+fn a_promise_that_its_leader_no_longer_needs_holds_up_no_election() {
+    run(935_816_404, 1).unwrap_or_else(|report| panic!("{report}"));
+}
+
 /// In this run a leader's clock stands still, and is set right during a sync that hangs for seconds.
 #[needs::long]
 #[test]

@@ -354,9 +354,10 @@ fn may_hold_up_others(replica: &Replica<impl Value, impl Rules>, delays: &Delays
 fn awaits_leader(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> bool {
     let (timeout, promised) = (replica.config().election_timeout, replica.durable().promised);
     let waited = Span(timeout.0.saturating_add(delays.overdue.0));
-    // An election waits for disks. A leader's renewals do not, so a dead one is missed as soon as ever.
-    let is_electing = replica.grant().map_or(View::NONE, |grant| grant.view) < promised
-        && delays.reachable.iter().any(|it| it.server == promised.leader);
+    // An election waits for disks and promises. A leader's renewals do not, so a dead one is missed as soon as ever.
+    let has_candidate = replica.grant().map_or(View::NONE, |grant| grant.view) < promised;
+    let is_electing = has_candidate && delays.reachable.iter().any(|it| it.server == promised.leader);
+    let promise_silent_for = delays.promise_silent_for.filter(|_| has_candidate);
     // An idle disk holds nothing up, however long its last sync took. The candidate has given up, or cannot win.
     let holds_up = |it: &Reachable| {
         is_electing
@@ -364,7 +365,7 @@ fn awaits_leader(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> 
     };
     let sync = |it: &Reachable| if holds_up(it) { it.sync } else { Span::ZERO };
     for_quorum(replica, Phase::One, delays, sync).is_some_and(|patience| waited < patience)
-        || delays.promise_silent_for.is_some_and(|silence| silence.min(waited) < timeout.times(SILENT_TIMEOUTS))
+        || promise_silent_for.is_some_and(|silence| silence.min(waited) < timeout.times(SILENT_TIMEOUTS))
         || delays.listens_for.is_some_and(|listened| listened < timeout)
         // Clients would wait for its backlog. All servers may have one, so it lets the others go first only once.
         || (delays.backlog > timeout && delays.overdue < timeout)
@@ -473,7 +474,9 @@ mod tests {
 
     #[test]
     fn a_backlog_or_a_full_disk_puts_off_an_election_once_and_a_silent_promise_twice() {
-        let (replica, timeout, long) = (start(with_leases()), with_leases().election_timeout, Span(i64::MAX));
+        let (mut replica, timeout, long) =
+            (start(with_leases()), with_leases().election_timeout, Span(i64::MAX));
+        give(&mut replica, OTHER, prepare(View::new(1, OTHER), 0));
         let times = |delays: &dyn Fn(Span) -> Delays| {
             let after = |overdue| decide(&replica, Timer::Election, &Delays { overdue, ..delays(overdue) });
             (0..9).position(|times| after(timeout.times(times)) == Verdict::Expire)
@@ -481,6 +484,17 @@ mod tests {
         assert_eq!(times(&|_| Delays { backlog: long, ..Delays::default() }), Some(1));
         assert_eq!(times(&|since| Delays { listens_for: Some(since), ..Delays::default() }), Some(1));
         assert_eq!(times(&|_| Delays { promise_silent_for: Some(long), ..Delays::default() }), Some(2));
+    }
+
+    #[test]
+    fn a_promise_puts_off_no_election_once_its_candidate_leads() {
+        let (mut replica, view) = (start(with_leases()), View::new(1, OTHER));
+        give(&mut replica, OTHER, prepare(view, 0));
+        give(&mut replica, OTHER, renew(view, 1));
+        for silence in [Span::ZERO, Span(i64::MAX)] {
+            let delays = Delays { promise_silent_for: Some(silence), ..Delays::default() };
+            assert_eq!(decide(&replica, Timer::Election, &delays), Verdict::Expire);
+        }
     }
 
     #[test]
