@@ -155,6 +155,13 @@ fn the_calls_of_a_majoritys_only_executor_do_not_count_as_silence() {
     [51_290_613, 51_291_201, 51_291_511].into_iter().for_each(|seed| pass(3, seed..seed + 1));
 }
 
+/// With this seed, one state machine hangs nine times after the other faults have ended, for longer than the cluster has to converge.
+#[needs::long]
+#[test]
+fn the_time_to_converge_does_not_run_while_a_state_machine_hangs() {
+    pass(1, 835_364_343..835_364_344);
+}
+
 /// In memory, or on a disk that keeps all or falls back.
 pub(super) fn subject(seed: u64) -> Rc<Subject> {
     let synced = (!seed.is_multiple_of(3)).then_some([0; 2]);
