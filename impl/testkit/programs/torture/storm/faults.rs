@@ -289,6 +289,7 @@ impl Fault {
             }
             Kind::DiskLost => {
                 servers.lose_disk(program, server)?;
+                self.said = servers.said(server)?;
                 servers.launch(program, server).map(|()| true)?
             }
             Kind::Replaced | Kind::Retired => {
@@ -317,13 +318,16 @@ impl Fault {
         if let Some(replacement) = &mut self.replacement {
             return replacement.is_over(servers);
         }
+        let has_said = |words| servers.has_said(self.server, self.said, words);
         let words = match self.kind {
             Kind::Killed | Kind::Clock => "serving on",
-            Kind::DiskLost => "recovered: votes again",
+            Kind::DiskLost if has_said(": recovering")? => "recovered: votes again",
+            // A server that is no founder needs no recovery if the first epoch that it learns of names its new disk.
+            Kind::DiskLost => ": follower (view ",
             Kind::DiskFull if self.took == Some(true) => "the disk has room again",
             _ => return Ok(self.took.is_some()),
         };
-        Ok(self.took.is_some() && servers.has_said(self.server, self.said, words)?)
+        Ok(self.took.is_some() && has_said(words)?)
     }
 }
 
