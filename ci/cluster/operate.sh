@@ -152,8 +152,8 @@ chmod +x "$work/image/usr/local/bin/cargo"
 cp "$program" "$work/image/leasehold"
 programs=(/bin/sh /bin/cp /bin/mkdir)
 mapfile -t libraries < <(ldd "$program" "${programs[@]}" | grep -o '/[^ :]* (' | tr -d ' (' | sort -u)
-tar --create --dereference "${programs[@]}" "${libraries[@]}" --directory "$work/image" . 2>/dev/null |
-    tee >(docker import - debian:bookworm-slim >/dev/null) | docker import - rust:1-slim-bookworm >/dev/null
+tar --create --dereference "${programs[@]}" "${libraries[@]}" --directory "$work/image" . >"$work/image.tar" 2>/dev/null
+awk '$1 == "FROM" { print $2 }' "$work/checkout/docs/deploy/Dockerfile" | xargs -n 1 docker import "$work/image.tar" >/dev/null
 cd "$work/checkout/cluster"
 source "$work/containers.sh"
 until [[ $(leasehold status | head -1) == 'all well' ]]; do sleep 0.2; done
