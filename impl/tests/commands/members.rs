@@ -60,8 +60,12 @@ fn a_dead_server_is_replaced_while_the_cluster_runs_and_the_others_keep_their_fi
     cluster.stop(0);
     put(&client, 61);
     (0..62).for_each(|index| assert_there(&client, index));
-    wait_until("server 0 is missed", || cluster.run("members list").stdout.contains("silent"));
-    cluster.assert_says("members list", 0, &["leads", "up to date", "silent"]);
+    // The leader takes the restarted server for up to date only once that server's heartbeat shows what it has committed.
+    wait_until("server 0 alone is missed", || {
+        let listed = cluster.assert_says("members list", 0, &[]).stdout;
+        let first_row = listed.lines().nth(1).unwrap();
+        first_row.contains("silent") && listed.contains("leads") && listed.contains("up to date")
+    });
 }
 
 #[test]
