@@ -108,3 +108,16 @@ fn a_system_is_still_a_model_for_stateright() {
     let checked = system.checker().finish_when(stateright::HasDiscoveries::Any).spawn_bfs().join();
     assert!(!checked.discoveries().is_empty());
 }
+
+#[test]
+fn a_message_set_still_has_its_bitmap_of_eight_words() {
+    let system = System::new(scope::named("agreement").unwrap(), variant::Variant::Correct, Reductions::ON);
+    let states = system.next_states(&system.initial_state());
+    let state = states.iter().find(|state| state.messages.indices().count() > 1).unwrap();
+    let last = state.messages.indices().max().unwrap();
+    let sent = states.iter().flat_map(|state| system.in_flight(state));
+    let by_index: std::collections::BTreeMap<_, _> = sent.map(|message| (message.0.index, message)).collect();
+    let messages: Vec<_> = (0..=last).map(|index| by_index[&index]).collect();
+    let bits: [u64; 8] = *state.messages.bits();
+    assert!(model::state::MessageSet::of(bits, &messages) == state.messages);
+}

@@ -5,7 +5,7 @@ use foldhash::HashMap;
 
 use crate::scope::SERVERS_MAX;
 use crate::search::engine::Space;
-use crate::state::{State, WORDS};
+use crate::state::{BITMAP_WORDS, State};
 use crate::system::memory::Memory;
 use crate::system::{Action, System};
 
@@ -71,7 +71,7 @@ impl Space for System {
     }
 
     fn width(&self, state: &State) -> usize {
-        let used = state.messages.bits().iter().rposition(|&word| word != 0).map_or(0, |last| last + 1);
+        let used = state.messages.bitmap().iter().rposition(|&word| word != 0).map_or(0, |last| last + 1);
         self.index_words() + used
     }
 
@@ -82,7 +82,7 @@ impl Space for System {
             words[at / 2] |= u64::from(self::index(index)) << (at % 2 * 32);
         }
         let messages = &mut words[self.index_words()..];
-        messages.copy_from_slice(&state.messages.bits()[..messages.len()]);
+        messages.copy_from_slice(&state.messages.bitmap()[..messages.len()]);
     }
 
     fn unpack(&self, worker: &mut Worker, words: &[u64]) -> State {
@@ -91,7 +91,7 @@ impl Space for System {
         let mut nodes = [0; SERVERS_MAX];
         nodes[..servers].iter_mut().enumerate().for_each(|(at, node)| *node = index(at));
         let messages = &words[self.index_words()..];
-        let mut bits = [0; WORDS];
+        let mut bits = [0; BITMAP_WORDS];
         bits[..messages.len()].copy_from_slice(messages);
         worker.memory.state(self, &nodes[..servers], bits, index(servers))
     }

@@ -7,14 +7,14 @@
 use spec::ServerId;
 
 use crate::scope::SERVERS_MAX;
-use crate::state::{GhostRef, MESSAGES_MAX, MessageRef, MessageSet, NodeRef, State, WORDS, ones};
+use crate::state::{BITMAP_MESSAGES, BITMAP_WORDS, GhostRef, MessageRef, MessageSet, NodeRef, State, ones};
 use crate::step::Input;
 use crate::system::observer::Judged;
 use crate::system::question::Question;
 use crate::system::{System, reduction};
 
 /// A bitmap of message indices.
-type Bits = [u64; WORDS];
+type Bits = [u64; BITMAP_WORDS];
 
 /// One thread's cache.
 #[derive(Default)]
@@ -77,7 +77,13 @@ impl Says {
 
 impl Row {
     fn new() -> Self {
-        Self { delivered: Vec::new(), idle: [0; WORDS], others: Vec::new(), says: Says::default(), asked: 0 }
+        Self {
+            delivered: Vec::new(),
+            idle: [0; BITMAP_WORDS],
+            others: Vec::new(),
+            says: Says::default(),
+            asked: 0,
+        }
     }
 
     /// Extends `says` to messages interned since the last call.
@@ -104,12 +110,12 @@ impl Memory {
         let known = self.messages.len();
         system.update(&mut self.nodes, &mut self.messages, &mut self.ghosts);
         for message in &self.messages[known..] {
-            if message.0.index < MESSAGES_MAX {
+            if message.0.index < BITMAP_MESSAGES {
                 self.addressed[usize::from(message.to.0)][message.0.index / 64] |=
                     1 << (message.0.index % 64);
             }
         }
-        self.messages.truncate(MESSAGES_MAX);
+        self.messages.truncate(BITMAP_MESSAGES);
         self.rows.resize_with(self.nodes.len(), || None);
     }
 
@@ -173,10 +179,10 @@ impl Memory {
         server: ServerId,
         mut add: impl FnMut(MessageRef),
     ) {
-        self.learn(system, state.messages.bits());
+        self.learn(system, state.messages.bitmap());
         let place = usize::from(server.0);
         let idle = self.row(system, state.nodes[place]).idle;
-        for (word, &bits) in state.messages.bits().iter().enumerate().take(self.words()) {
+        for (word, &bits) in state.messages.bitmap().iter().enumerate().take(self.words()) {
             for bit in ones(bits & self.addressed[place][word] & !idle[word]) {
                 add(self.messages[word * 64 + bit]);
             }
@@ -185,11 +191,11 @@ impl Memory {
 
     /// Drops the messages that are dead after a step at one server.
     pub(super) fn drop_dead(&mut self, system: &System, state: &mut State, server: ServerId) {
-        self.learn(system, state.messages.bits());
+        self.learn(system, state.messages.bitmap());
         let own = self.row(system, state.nodes[usize::from(server.0)]).says;
         let others = self.others_say(system, state, server);
         for word in 0..self.words() {
-            for bit in ones(state.messages.bits()[word] & own.dead(&others, word)) {
+            for bit in ones(state.messages.bitmap()[word] & own.dead(&others, word)) {
                 state.messages.remove(self.messages[word * 64 + bit]);
             }
         }
@@ -224,6 +230,10 @@ impl Memory {
         // The first interned server fills the unused entries, as in the initial state.
         let mut all = [self.nodes[0]; SERVERS_MAX];
         all.iter_mut().zip(nodes).for_each(|(place, &node)| *place = self.nodes[node]);
-        State { nodes: all, messages: MessageSet::of(messages, &self.messages), ghost: self.ghosts[ghost] }
+        State {
+            nodes: all,
+            messages: MessageSet::from_bitmap(messages, &self.messages),
+            ghost: self.ghosts[ghost],
+        }
     }
 }

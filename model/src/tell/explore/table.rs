@@ -15,7 +15,7 @@ use spec::{ServerId, View};
 use crate::scope::{Reductions, SERVERS_MAX, Scope};
 use crate::search::engine::{self, End, Limits, Progress};
 use crate::search::onward::Begun;
-use crate::state::{Broken, Ghost, MESSAGES_MAX, MessageRef, NodeRef, State, WORDS, ones};
+use crate::state::{BITMAP_MESSAGES, BITMAP_WORDS, Broken, Ghost, MessageRef, NodeRef, State, ones};
 use crate::step::Input;
 use crate::system::observer::Judged;
 use crate::system::properties::{BATCHES, NO_PANIC, PROPERTIES, RECOVERABILITY, REFINEMENT};
@@ -28,6 +28,10 @@ use crate::variants::Variant;
 
 /// The search's memory limit. A scope that needs more is also too large for a browser.
 const MEMORY_BYTES_MAX: usize = 1 << 29;
+
+/// The number of the first input that is no delivery. `world.js` has the same constant.
+const OTHER: usize = 1024;
+const _: () = assert!(BITMAP_MESSAGES <= OTHER, "deliveries take the numbers below OTHER");
 
 /// Whether a table can check a property: it must depend on a single state and not need the handlers.
 pub(super) fn judges(property: &str) -> bool {
@@ -81,7 +85,7 @@ pub(super) fn table(scope: &Scope, variant: Variant, reductions: Reductions) -> 
 struct Seen {
     nodes: BTreeMap<usize, NodeRef>,
     /// The messages seen in flight with each server state.
-    together: HashMap<usize, [u64; WORDS]>,
+    together: HashMap<usize, [u64; BITMAP_WORDS]>,
     /// Each server's inputs other than deliveries, in the order offered.
     inputs: BTreeMap<usize, BTreeMap<(u8, u64), Input>>,
     ghosts: Numbered<Ghost>,
@@ -115,7 +119,7 @@ impl Seen {
             facts[usize::from(server.0)] = node.facts.0.index;
             self.nodes.insert(node.0.index, node);
             let together = self.together.entry(node.0.index).or_default();
-            together.iter_mut().zip(state.messages.bits()).for_each(|(all, more)| *all |= more);
+            together.iter_mut().zip(state.messages.bitmap()).for_each(|(all, more)| *all |= more);
         }
         self.verdicts.entry((facts, ghost)).or_insert_with(|| {
             let judged = (0..PROPERTIES.len())
@@ -287,7 +291,7 @@ impl Tables {
     fn code(&self, code: u64) -> usize {
         let other = self.inputs.all.iter().position(|input| input.code() == code);
         // A delivery's code is the message's index.
-        other.map_or_else(|| usize::try_from(code).unwrap_or(usize::MAX), |other| MESSAGES_MAX + other)
+        other.map_or_else(|| usize::try_from(code).unwrap_or(usize::MAX), |other| OTHER + other)
     }
 
     fn lines(&mut self, lines: Vec<String>) -> usize {

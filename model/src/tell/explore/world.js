@@ -3,7 +3,7 @@
 "use strict";
 const world = (table) => {
   const { servers, start, limits, ordered, drops, paces, inputs, messages, nodes, deliveries, others, ghosts, texts, lists, says, about, known, name } = table;
-  const STATES_MAX = 8e6, BREATH = 20000, OTHER = 512, TICK = 4096;
+  const STATES_MAX = 8e6, BREATH = 20000, OTHER = 1024, TICK = 4096;
   // A state: the number of each server, that of the observer, and a bit for each message in flight.
   const words = Math.ceil(messages.length / 32), width = servers + 1 + words;
   const noted = new Map(table.notes.map(([ghost, node, code, after]) => [(ghost * nodes.length + node) * TICK + code, after]));

@@ -91,7 +91,7 @@ impl<'a> Expander<'a> {
     /// The set of one state.
     pub(super) fn singleton(&mut self, state: &State) -> StateSet {
         let servers = state.nodes.map(|node| self.closer.rows.intern(std::iter::once(node)));
-        StateSet { servers, ghost: state.ghost, messages: Messages(*state.messages.bits()) }
+        StateSet { servers, ghost: state.ghost, messages: Messages(*state.messages.bitmap()) }
     }
 
     /// One of the states in a set.

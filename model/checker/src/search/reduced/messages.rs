@@ -1,14 +1,14 @@
 //! Sets of messages as bitmaps, and the verdicts on which of them are dead.
 
-use crate::state::{MessageRef, NodeRef, WORDS};
+use crate::state::{BITMAP_WORDS, MessageRef, NodeRef};
 use crate::system::reduction;
 
 /// A set of messages, by their indices.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash, Debug)]
-pub(super) struct Messages(pub(super) [u64; WORDS]);
+pub(super) struct Messages(pub(super) [u64; BITMAP_WORDS]);
 
 impl Messages {
-    pub(super) const ALL: Self = Self([u64::MAX; WORDS]);
+    pub(super) const ALL: Self = Self([u64::MAX; BITMAP_WORDS]);
 
     #[inline]
     pub(super) fn contains(&self, index: usize) -> bool {
@@ -53,7 +53,7 @@ impl Messages {
     #[inline]
     fn zip(&self, other: &Self, join: impl Fn(u64, u64) -> u64) -> Self {
         let mut joined = *self;
-        for at in 0..WORDS {
+        for at in 0..BITMAP_WORDS {
             joined.0[at] = join(joined.0[at], other.0[at]);
         }
         joined

@@ -7,7 +7,7 @@ use super::messages::{Messages, Verdicts};
 use super::sets::{SetId, Sets, StateSet, fingerprint};
 use crate::scope::SERVERS_MAX;
 use crate::state::intern::Wide;
-use crate::state::{MESSAGES_MAX, MessageRef, NodeRef, Spent};
+use crate::state::{BITMAP_MESSAGES, MessageRef, NodeRef, Spent};
 use crate::step::Input;
 use crate::system::observer::Judged;
 use crate::system::{System, probes, reduction};
@@ -104,7 +104,7 @@ impl<'a> Rows<'a> {
     pub(super) fn learn(&mut self) {
         let known = self.messages.len();
         self.system.update_messages(&mut self.messages);
-        self.messages.truncate(MESSAGES_MAX);
+        self.messages.truncate(BITMAP_MESSAGES);
         for message in &self.messages[known..] {
             self.known_messages.insert(message.0.index);
             self.inbox[usize::from(message.to.0)].insert(message.0.index);
