@@ -188,3 +188,12 @@ fn shortening_makes_no_attempt_after_its_budget_and_keeps_what_it_has_gained() {
     let best = model_checker::internal::shorten_while((0..1_000).collect(), attempt, || attempts.get() < 2);
     assert_eq!((attempts.get(), best), (2, (500..1_000).collect()));
 }
+
+/// Sampled runs get new threads often. With equal numbers the watchdog would report a handler that has not returned.
+#[test]
+fn the_first_calls_of_two_threads_have_different_numbers() {
+    use model_checker::internal::{Call, guarded_in, running_calls};
+    let own = || running_calls().into_iter().find(|&(_, call)| call == Call::In("this test")).unwrap().0;
+    let first_call = || std::thread::spawn(move || guarded_in("this test", own)).join().unwrap().unwrap();
+    assert_ne!(first_call(), first_call());
+}

@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::panic::{self, AssertUnwindSafe};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Once, Weak};
 
 use spec::ServerId;
@@ -23,14 +24,18 @@ pub enum Call {
     In(&'static str),
 }
 
-/// How many calls a thread has begun, and the one that it is in.
+/// The number of a thread's latest call, and the call that the thread is in.
 type Running = Mutex<(u64, Option<Call>)>;
 
 static THREADS: Mutex<Vec<Weak<Running>>> = Mutex::new(Vec::new());
 
+/// Each thread numbers its calls in a range of its own, so that the calls of two threads do not look like one long call.
+static NEXT_RANGE: AtomicU64 = AtomicU64::new(0);
+
 thread_local! {
     static RUNNING: Arc<Running> = {
-        let (own, mut all) = (Arc::default(), THREADS.lock().expect("no panics while held"));
+        let own = Arc::new(Mutex::new((NEXT_RANGE.fetch_add(1 << 40, Ordering::Relaxed), None)));
+        let mut all = THREADS.lock().expect("no panics while held");
         all.retain(|other| other.strong_count() > 0);
         all.push(Arc::downgrade(&own));
         own
@@ -39,7 +44,7 @@ thread_local! {
     static PANIC: Cell<String> = const { Cell::new(String::new()) };
 }
 
-/// The calls that are under way, each with a number that changes when its thread begins another.
+/// The calls that are under way, each with a number that no other call has.
 pub fn running_calls() -> Vec<(u64, Call)> {
     let of = |thread: &Weak<Running>| {
         let (number, call) = *thread.upgrade()?.lock().expect("no panics while held");
@@ -57,7 +62,7 @@ pub(crate) fn guarded<T>(call: Call, work: impl FnOnce() -> T) -> Result<T, Stri
 }
 
 /// The same for work that belongs to no scope.
-pub(crate) fn guarded_in<T>(part: &'static str, work: impl FnOnce() -> T) -> Result<T, String> {
+pub fn guarded_in<T>(part: &'static str, work: impl FnOnce() -> T) -> Result<T, String> {
     guarded(Call::In(part), work)
 }
 
