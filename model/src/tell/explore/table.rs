@@ -8,14 +8,14 @@ use std::hash::Hash;
 use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
 
-use model_checker::internal::is_skipped;
+use model_checker::internal::{BITMAP_WORDS, is_skipped, message_bitmap};
 use serde_json::{Value, json};
 use spec::{ServerId, View};
 
 use crate::scope::{Reductions, SERVERS_MAX, Scope};
 use crate::search::engine::{self, End, Limits, Progress};
 use crate::search::onward::Begun;
-use crate::state::{BITMAP_MESSAGES, BITMAP_WORDS, Broken, Ghost, MessageRef, NodeRef, State, ones};
+use crate::state::{Broken, Ghost, MessageRef, NodeRef, State, ones};
 use crate::step::Input;
 use crate::system::observer::Judged;
 use crate::system::properties::{BATCHES, NO_PANIC, PROPERTIES, RECOVERABILITY, REFINEMENT};
@@ -31,7 +31,7 @@ const MEMORY_BYTES_MAX: usize = 1 << 29;
 
 /// The number of the first input that is no delivery. `world.js` has the same constant.
 const OTHER: usize = 1024;
-const _: () = assert!(BITMAP_MESSAGES <= OTHER, "deliveries take the numbers below OTHER");
+const _: () = assert!(BITMAP_WORDS * 64 <= OTHER, "deliveries take the numbers below OTHER");
 
 /// Whether a table can check a property: it must depend on a single state and not need the handlers.
 pub(super) fn judges(property: &str) -> bool {
@@ -119,7 +119,7 @@ impl Seen {
             facts[usize::from(server.0)] = node.facts.0.index;
             self.nodes.insert(node.0.index, node);
             let together = self.together.entry(node.0.index).or_default();
-            together.iter_mut().zip(state.messages.bitmap()).for_each(|(all, more)| *all |= more);
+            together.iter_mut().zip(message_bitmap(state)).for_each(|(all, more)| *all |= more);
         }
         self.verdicts.entry((facts, ghost)).or_insert_with(|| {
             let judged = (0..PROPERTIES.len())
