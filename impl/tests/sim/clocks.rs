@@ -1,14 +1,17 @@
 //! Clock faults beyond the lease assumptions, one at a time. Tests how soon each is detected, that nothing relies on the clock
 //! afterwards whatever the network does, and that leases resume.
 
-use leasehold::sim::Fault;
+use leasehold::sim::{Fault, Plan};
 use leasehold_engine::clock::millis;
+use leasehold_engine::members::Contacts;
 use leasehold_engine::server::AGREE_FOR;
+use leasehold_engine::status::Health;
+use leasehold_node::node::GROUP;
 use leasehold_testkit::internal::hardware::computer::STAND_STILL_PPM;
 use leasehold_testkit::internal::world::World;
-use spec::Span;
+use spec::{ServerId, Span};
 
-use super::scripted::{calm, run_until};
+use super::scripted::{calm, calmed, ledger_world, run_until};
 
 /// When the clock goes wrong.
 const WRONG_AT_MS: i64 = 3_000;
@@ -107,4 +110,42 @@ fn leases_come_back_once_the_rates_have_agreed_for_a_while() {
         assert!((0..3).all(|index| apart(&world, index).is_empty()), "{ppm} ppm");
         assert!(world.holder().is_some());
     }
+}
+
+/// Three voters, and server 3 as their learner.
+fn with_a_learner() -> World {
+    let mut world = calmed(ledger_world(&Plan { spares: 1, clients: 0, ..calm(10_000).plan }));
+    world.links.troubled = false;
+    run_until(&mut world, WRONG_AT_MS / 2);
+    let leader = world.servers[world.leader.expect("somebody leads")].process.as_mut().unwrap();
+    let (voters, learners) = ((0..3).map(ServerId).collect(), [ServerId(3)].into_iter().collect());
+    let change = leader.members(GROUP).unwrap().change(voters, learners, Contacts::new(), 0);
+    leader.change_members(GROUP, change).unwrap();
+    run_until(&mut world, WRONG_AT_MS);
+    world
+}
+
+/// The observer's clock cannot tell it that the other servers are silent. After a restart, the peer's heartbeats have no echo, and
+/// so prove nothing about that clock either.
+#[test]
+fn a_server_whose_clock_stands_still_withdraws_the_verdict_all_well_if_it_hears_one_peer() {
+    let pairs = (0..4).flat_map(|observer| (0..3).map(move |peer| (observer, peer)));
+    let cases = pairs.filter(|(observer, peer)| observer != peer).flat_map(|it| [(it, false), (it, true)]);
+    let still_well = cases.filter(|&((observer, peer), restarts)| {
+        let mut world = with_a_learner();
+        let is_well = |world: &World| {
+            let report = world.servers[observer].process.as_ref().unwrap().report();
+            report.unwrap().verdict().health() == Health::Well
+        };
+        assert!(is_well(&world), "server {observer}");
+        world.set_clock_rate(observer, STAND_STILL_PPM);
+        (0..4).for_each(|server| world.spoil_links(server, None, None));
+        world.links.lasting.remove(&(world.addresses[peer], world.addresses[observer]));
+        if restarts {
+            world.end(peer, Fault::Kill, Span::ZERO);
+        }
+        run_until(&mut world, WRONG_AT_MS + NOTICED_WITHIN_MS);
+        is_well(&world)
+    });
+    assert_eq!(still_well.collect::<Vec<_>>(), [], "the observer, the peer, and whether the peer restarts");
 }

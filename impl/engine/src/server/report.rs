@@ -100,8 +100,10 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
         let status = self.status(group);
         let asked = if peers.has_heartbeats() { usize::MAX } else { 1 };
         let catching_up = survey.catching_up(group, epoch, status.as_ref(), now);
-        let verdict =
-            Verdict::of_members(asked, &epoch.membership, survey.statuses(group, now).chain(&status));
+        // A deaf peer's earlier status would expire only by this server's clock, which may stand still.
+        let others = survey.statuses(group, now).filter(|it| !peers.is_deaf(ServerId(it.server), now));
+        let verdict = Verdict::of_members(asked, &epoch.membership, others.chain(&status))
+            .with_own_clock(&peers.clocks_apart());
         let is_member = groups.directory().is_member(group, setup.server);
         let applied = status.as_ref().map_or(Slot::NONE, |status| status.applied);
         let working = survey.statuses(group, now).filter(|status| status.hindrance().is_none());

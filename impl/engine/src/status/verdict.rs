@@ -208,6 +208,11 @@ impl Verdict {
         }
     }
 
+    /// Adds the reporting server if it sees these peers' clocks out of step, voter or not: its clock decides which statuses are recent.
+    pub(crate) fn with_own_clock(self, apart_from: &[ServerId]) -> Self {
+        Self { apart: self.apart.max((!apart_from.is_empty()).into()), ..self }
+    }
+
     /// Adds the members whose copy is disputed, or waits to be replaced.
     pub(crate) fn with_doubted(self, doubted: ServerSet) -> Self {
         let has_none =

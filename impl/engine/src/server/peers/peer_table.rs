@@ -518,6 +518,13 @@ impl Peers {
         server != self.me && self.get(server).is_some_and(|peer| !peer.reachability.is_heard(now))
     }
 
+    /// Whether a peer is heard, and its latest heartbeat shows that it does not hear this server.
+    pub(crate) fn is_deaf(&self, server: ServerId, now: LocalTime) -> bool {
+        self.get(server).is_some_and(|peer| {
+            peer.reachability.is_heard(now) && peer.reachability.mutual_status().is_none()
+        })
+    }
+
     /// A peer's latest status and its arrival, unless that peer has not heard this server lately: it could not help then.
     pub(crate) fn mutual_status(&self, server: ServerId) -> Option<(&Status, LocalTime)> {
         self.get(server)?.reachability.mutual_status()
