@@ -42,6 +42,7 @@ until_serving() (
     kill $!
 )
 
+# In the README's order. The tests would otherwise build the demo, and hide the time that a newcomer waits for the demo.
 first-runs() {
     unset WHOLE_TESTS
     need_test_programs >&2
@@ -49,9 +50,9 @@ first-runs() {
     rm -rf "$target/debug" "$raw/first-runs.log"
     tables 'header(["command", "total, s", "building, s"])' --null-input
     timed cargo run -p model -- check
-    timed cargo test --workspace
     timed until_serving cargo run -p model -- explore --variant grant-forgotten
     timed cargo run -p leasehold -- demo --once
+    timed cargo test --workspace
 }
 
 first-bench() {
