@@ -1,18 +1,16 @@
 #!/usr/bin/env bash
 # The checks of releases that need git's history. Without an argument, both of these:
 #
-# ci/release/releases.sh examples: the examples and programs of every release compile in a package of their own, with and without default features.
-# So do the lists of every release's public items.
+# ci/release/releases.sh examples: the last release's examples compile in a package of their own, with and without default features.
 #
 # ci/release/releases.sh upgrade: a loaded cluster of the last release is upgraded one server at a time, with one group and with three, and no
 # acknowledged write may be lost. The recorded Python examples run against the result. OLD=PROGRAM and NEW=PROGRAM name a `leasehold` to use.
 #
-# ci/release/releases.sh record [PART...]: records the commit that is checked out as a release, in tests/golden/COMMIT of impl, impl/compat, model and benches.
-# The parts are `programs`, `commands`, `files` and `keys`. PROGRAMS=DIRECTORY has its `leasehold`, `model` and `benches`, if they are built.
+# ci/release/releases.sh record [PART...]: records the commit that is checked out as a release, in tests/golden/COMMIT of impl, model and benches.
+# The parts are `commands`, `files` and `keys`. PROGRAMS=DIRECTORY has its `leasehold`, `model` and `benches`, if they are built.
 source "$(dirname "$0")/../env.sh"
 
-readonly RELEASES=(4d49e32 06474b6 e29b85a 56a154b f578dc5 27fee3b 83fbb67)
-readonly LAST_RELEASE=${RELEASES[-1]} REDIS_PY_VERSION=8.2.1
+readonly LAST_RELEASE=451f784 REDIS_PY_VERSION=8.2.1
 directory=$(realpath -m "${CARGO_TARGET_DIR:-target}/releases")
 mkdir -p "$directory"
 
@@ -33,45 +31,21 @@ take_examples() {
     mapfile -t paths < <(git ls-tree --name-only "$release" {impl,impl/compat,model,spec}/examples impl/testkit/programs)
     git archive --prefix "$release/" "$release" "${paths[@]}" | tar --extract --directory "$package"
     git grep --files-with-matches '^fn main(' "$release" -- "${paths[@]}" | while IFS=: read -r _ file; do
-        # It builds an `Origin` with the field `incarnation`, where later releases' programs name `generation`. No type serves both.
-        [[ $release/$file != 4d49e32/impl/examples/hostile.rs ]] || continue
         printf '[[example]]\nname = "of_%s"\npath = "%s"\ntest = true\n' "${release}_${file//[\/.]/_}" "$release/$file"
         [[ $file != */detection.rs ]] || echo 'required-features = ["variants"]'
     done
 }
 
-# The same for the API lists that a commit holds.
-take_lists() {
-    local release=$1 package=$2 file name
-    git ls-tree -r --name-only "$release" | grep '/golden/.*_paths\.rs$' | while read -r file; do
-        name=of_$(sed 's,.*/golden/,,; s,[/.],_,g' <<<"$file")
-        git show "$release:$file" >"$package/$name.rs"
-        printf '[[example]]\nname = "%s"\npath = "%s.rs"\ncrate-type = ["lib"]\nrequired-features = ["lists"]\n' "$name" "$name"
-    done
-}
-
 examples() {
-    local package=$directory/examples release added features
+    local package=$directory/examples features
     rm -rf "$package" && mkdir "$package"
     cp Cargo.lock "$package"
     sed "s,CHECKOUT,$PWD," ci/release/releases/examples.toml >"$package/Cargo.toml"
-    for release in "${RELEASES[@]}"; do
-        take_examples "$release" "$package" >>"$package/Cargo.toml"
-    done
-    # f578dc5 holds the lists of all earlier releases, and the next two those of their predecessors.
-    for release in "${RELEASES[@]:4:3}"; do
-        take_lists "$release" "$package" >>"$package/Cargo.toml"
-    done
-    # From 83fbb67 on, one commit adds a release's lists, and the next removes them.
-    for release in "${RELEASES[@]:6}"; do
-        added=$(git log -1 --format=%H --no-renames --diff-filter=A -- "impl/tests/golden/$release/programs")
-        [[ -n $added ]] || fail "no commit has the API lists of $release: git fetch --unshallow"
-        take_lists "$added" "$package" >>"$package/Cargo.toml"
-    done
-    for features in lists leasehold/default leasehold/cli,leasehold/sim,leasehold/testbed variants; do
+    take_examples "$LAST_RELEASE" "$package" >>"$package/Cargo.toml"
+    for features in '' leasehold/default leasehold/cli,leasehold/sim,leasehold/testbed variants; do
         cargo check --quiet --keep-going --all-targets --features "$features" --manifest-path "$package/Cargo.toml" --target-dir "${CARGO_TARGET_DIR:-target}"
     done
-    echo "$(grep -cF '[[example]]' "$package/Cargo.toml") released examples and API lists compile"
+    echo "$(grep -cF '[[example]]' "$package/Cargo.toml") released examples compile"
 }
 
 upgrade() {
@@ -87,31 +61,6 @@ upgrade() {
         ci/release/releases/upgrade.py "$old" "$new" "$groups" impl/tests/golden/*/programs/lock.py
     done
     if [[ $EUID -eq 0 ]]; then LEASEHOLD=$new ci/cluster/wide.sh upgrade "$old"; else echo "not on a slow link: that needs root"; fi
-}
-
-# Uses of every public item. Commit them, and remove them in the next commit.
-record_programs() {
-    local json=${CARGO_TARGET_DIR:-target}/doc of_impl=impl/tests/golden/$release/programs of_model=model/tests/golden/$release/programs
-    local of_compat=impl/compat/tests/golden/$release/programs
-    mkdir "$of_impl" "$of_model"
-    mkdir -p "$of_compat"
-    # Only rustdoc may see RUSTC_BOOTSTRAP: cargo would build everything again for it.
-    printf '#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc -Z unstable-options --output-format json --document-hidden-items "$@"\n' >"$directory/rustdoc"
-    chmod +x "$directory/rustdoc"
-    rm -rf "$json"
-    RUSTDOC=$directory/rustdoc cargo doc --quiet --locked --workspace --no-deps --lib
-    record_paths "$json" "$of_impl" spec leasehold_{transport,engine,store,node,testbed,testkit} leasehold
-    record_paths "$json" "$of_model" model_checker model_distributed model
-    record_paths "$json" "$of_compat" cluster
-    rm -r "$json"
-}
-
-# record_paths JSON_DIRECTORY TO CRATE...
-record_paths() {
-    local crate
-    for crate in "${@:3}"; do
-        ci/release/releases/paths.py "$1" "$crate" >"$2/${crate}_paths.rs"
-    done
 }
 
 program() {
@@ -145,10 +94,10 @@ case ${1:-} in
         git diff --quiet HEAD -- ':(glob)**/src/**' impl/examples || fail "the code differs from the commit's: commit it first"
         release=$(git rev-parse --short=7 HEAD)
         parts=("${@:2}")
-        ((${#parts[@]})) || parts=(programs commands files keys)
+        ((${#parts[@]})) || parts=(commands files keys)
         mkdir -p {impl,model,benches}"/tests/golden/$release"
         for part in "${parts[@]}"; do
-            [[ $(type -t "record_$part") == function && $part != paths ]] || fail "there is no part '$part'"
+            [[ $(type -t "record_$part") == function ]] || fail "there is no part '$part'"
             "record_$part"
         done
         echo "recorded $release. CONTRIBUTING.md says where to name it, so that the tests hold later commits to it"

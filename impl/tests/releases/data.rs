@@ -196,8 +196,8 @@ fn a_released_trace_is_replayed_to_its_end() {
 }
 
 #[test]
-fn the_traces_of_27fee3b_and_83fbb67_have_formats_11_and_12() {
-    for (release, format) in [("27fee3b", 11), ("83fbb67", 12)] {
+fn the_traces_of_the_last_releases_have_formats_11_to_13() {
+    for (release, format) in [("27fee3b", 11), ("83fbb67", 12), ("451f784", 13)] {
         let files = fs::read_dir(recorded::directory(release).join("trace")).unwrap();
         let files = files.map(|entry| fs::read(entry.unwrap().path()).unwrap());
         let formats: BTreeSet<_> = files.filter_map(|it| Some(it.strip_prefix(b"LEASTRC")?[0])).collect();

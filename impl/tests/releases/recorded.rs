@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The releases that `ci/release/releases.sh record` has recorded, oldest first.
-const RELEASES: &[&str] = &["06474b6", "e29b85a", "56a154b", "f578dc5", "27fee3b", "83fbb67"];
+const RELEASES: &[&str] = &["06474b6", "e29b85a", "56a154b", "f578dc5", "27fee3b", "83fbb67", "451f784"];
 
 pub(crate) fn directory(release: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(release)

@@ -43,6 +43,16 @@ fn released_counterexamples_still_break_their_properties() {
 }
 
 #[test]
+fn released_recorded_runs_still_end_in_their_violations() {
+    let here = scratch("recorded");
+    for name in ["long", "timely-quorum", "whole-servers", "small-model"] {
+        for path in recorded::since("451f784", &format!("recorded-{name}.json")) {
+            report(command(&here, "replay --json").arg(&path), 10);
+        }
+    }
+}
+
+#[test]
 fn counterexamples_of_the_first_release_still_break_their_properties() {
     let (here, first) = (scratch("first"), recorded::directory("4d49e32"));
     assert_replayed(&here, &first.join("quorum-half.json"), "agreement");
