@@ -28,11 +28,8 @@ const WITHOUT_END: Span = Span(1 << 60);
 const FORWARD_DOUBLINGS_MAX: u8 = 2;
 /// The wait of a server that is catching up, in intervals. Its requests are probably chosen, in slots that it has yet to learn.
 const FORWARD_INTERVALS_BEHIND: i64 = 32;
-/// A leader that has handed over to a [`faster_voter`] does so again only after so many timely renewals. Its own proposals may have
-/// filled the links, and then they fill the next leader's too.
-const RENEWALS_BETWEEN_HANDOVERS: u32 = 1024;
-/// [`Delays::stall_max`] grows by so many of the next leader's round trips, which are half of those in the fault budget. Over long
-/// distances, long values keep any leader waiting.
+/// [`Delays::stall_max`] grows by so many of the next leader's round trips and syncs, which are half of those in the fault budget. Over
+/// long distances, long values keep any leader waiting.
 const STALL_ROUND_TRIPS: i64 = 12;
 
 /// A server, a peer that it hears, and the round trip between them.
@@ -44,9 +41,8 @@ pub struct Stall {
     /// The view and its first free slot when the count began. The count begins anew once all slots before that one are committed.
     since: Option<(View, Slot)>,
     renewals: u32,
-    /// The round of the last renewal.
-    round: u64,
-    until_next_handover: u32,
+    /// The servers that were [`Delays::slow`] during the count. A long value must not lose its progress because a back-off has ended.
+    slow: ServerSet,
 }
 
 /// The last repetition of a server's forwarded requests.
@@ -94,6 +90,9 @@ pub struct Delays {
     pub stall: Stall,
     /// How long a proposal may wait for a leader's slow links, if another leader would have no delay.
     pub stall_max: Span,
+    /// The servers that have lately handed over to a [`faster_voter`]. They get no group: an idle link looks fast, however thin it is.
+    /// So where every leader's own load fills its links, the leaders do not take turns.
+    pub slow: ServerSet,
     /// See [`forwarded`].
     pub forwarded: Option<Forwarded>,
     /// Whether this server is catching up.
@@ -206,15 +205,11 @@ pub fn next_at_retry(
 /// What to report as [`Delays::stall`] from this timeout on.
 pub fn stall(replica: &Replica<impl Value, impl Rules>, timer: Timer, delays: &Delays) -> Stall {
     let (Timer::Renew, Role::Leading(leading)) = (timer, replica.role()) else { return delays.stall };
-    let Stall { renewals, until_next_handover, .. } = delays.stall;
-    let round = replica.rules().next_round(leading.lease.requested);
-    if faster_voter(replica, timer, delays).is_some() {
-        Stall { until_next_handover: RENEWALS_BETWEEN_HANDOVERS, ..Stall::default() }
-    } else if is_stalled(replica, delays.stall) {
-        Stall { renewals: renewals.saturating_add(1), round, ..delays.stall }
+    let Stall { since, renewals, slow } = delays.stall;
+    if is_stalled(replica, delays.stall) {
+        Stall { since, renewals: renewals.saturating_add(1), slow: slow.union(delays.slow) }
     } else {
-        let until_next_handover = until_next_handover.saturating_sub(1);
-        Stall { since: Some((leading.view, leading.next)), renewals: 1, round, until_next_handover }
+        Stall { since: Some((leading.view, leading.next)), renewals: 1, slow: delays.slow }
     }
 }
 
@@ -224,8 +219,10 @@ fn is_stalled(replica: &Replica<impl Value, impl Rules>, stall: Stall) -> bool {
 }
 
 /// The voter that is to take over from a slow leader, because that voter has a near quorum. The leader's lease would hold that quorum up.
-/// A leader is slow if it has waited a renewal interval for chosen values that no promise had. It is also slow if a proposal has waited
-/// too long and the last renewal has no answer yet; then its links are slow, and it does not count for that quorum.
+///
+/// A leader is slow if its oldest proposal has waited much longer than the other voters would take among themselves. Voters that are
+/// catching up count among those, since the leader may be what starves them. But if every quorum needs such a voter, any leader would
+/// wait. A leader is also slow if it has waited a renewal interval for chosen values that no promise had.
 pub fn faster_voter(
     replica: &Replica<impl Value, impl Rules>,
     timer: Timer,
@@ -233,23 +230,35 @@ pub fn faster_voter(
 ) -> Option<ServerId> {
     let (Timer::Renew, Role::Leading(leading)) = (timer, replica.role()) else { return None };
     let (config, stall) = (replica.config(), delays.stall);
-    let is_unanswered = leading.lease.confirmed < stall.round;
-    let is_catching_up = !leading.proposals.contains_key(&replica.history().committed().next());
-    if !(is_stalled(replica, stall) && (is_unanswered || is_catching_up)) || stall.until_next_handover > 0 {
+    let working = working(replica, delays).intersection(replica.epoch().membership.voters);
+    let keeping_up = working.without(delays.catching_up);
+    if !is_stalled(replica, stall) || !is_quorum_of_both_phases(replica, keeping_up) {
         return None;
     }
-    let others = other_voters(replica, delays, working(replica, delays));
+    let me = [config.me].into_iter().collect();
+    let mut candidates = keeping_up.without(me).without(stall.slow.union(delays.slow)).iter();
+    let is_catching_up = !leading.proposals.contains_key(&replica.history().committed().next());
+    if is_catching_up {
+        return candidates.find(|&voter| has_near_quorum(replica, voter, keeping_up, &delays.links));
+    }
     let overdue = config.renew_interval.times(stall.renewals.into()).0 - delays.stall_max.0;
-    let is_faster = |link: &&Link| is_catching_up || link.2.times(STALL_ROUND_TRIPS).0 <= overdue;
-    let links: Vec<_> = delays.links.iter().filter(is_faster).copied().collect();
-    let voters = others.iter().chain(is_catching_up.then_some(config.me)).collect();
-    others.iter().find(|&voter| has_near_quorum(replica, voter, voters, &links))
+    let sync = |server| delays.reachable.iter().find(|it| it.server == server).map_or(0, |it| it.sync.0);
+    let is_faster = |&(server, _, round_trip): &Link| {
+        Span(round_trip.0.saturating_add(sync(server))).times(STALL_ROUND_TRIPS).0 <= overdue
+    };
+    let links: Vec<_> = delays.links.iter().copied().filter(is_faster).collect();
+    candidates.find(|&voter| has_near_quorum(replica, voter, working.without(me), &links))
 }
 
 /// Whether a leader may give its place to `voter` only to spread the load. Not if that would slow the group down.
-pub fn may_rebalance(replica: &Replica<impl Value, impl Rules>, voter: ServerId, links: &[Link]) -> bool {
+pub fn may_rebalance(
+    replica: &Replica<impl Value, impl Rules>,
+    voter: ServerId,
+    links: &[Link],
+    slow: ServerSet,
+) -> bool {
     let is_near = |server| has_near_quorum(replica, server, replica.epoch().membership.voters, links);
-    is_near(voter) || !is_near(replica.config().me)
+    !slow.contains(voter) && (is_near(voter) || !is_near(replica.config().me))
 }
 
 /// Whether a server reaches a quorum of both phases among `voters` within a renewal interval.
@@ -564,36 +573,64 @@ mod tests {
         assert!(keeps_its_view(5, (3, 2), &Delays { heard_elsewhere: set(&[3]), ..delays }));
     }
 
-    /// The renewals at which a leader whose proposal gets no vote is to hand over. It stays all the same.
-    fn handovers(round_trip_of_others: Span, are_renewals_answered: bool) -> Vec<u64> {
+    /// What a leader knows if the other two voters have this round trip, and all disks are fast.
+    fn with_round_trip(round_trip: Span) -> Delays {
+        let links = [(OTHER, THIRD, round_trip), (THIRD, OTHER, round_trip)].into();
+        Delays { links, stall_max: Span(32), ..with_syncs(&[0, 0, 0]) }
+    }
+
+    /// The first renewal at which a leader is to hand over, and to whom. Its renewals are answered, and its proposal is not.
+    fn handover(mut delays: Delays) -> Option<(u64, ServerId)> {
         let mut replica = leader(with_leases());
         replica.submit(open(1), &mut Effects::new());
-        let links = [(OTHER, THIRD, round_trip_of_others), (THIRD, OTHER, round_trip_of_others)].into();
-        let mut delays = Delays { links, stall_max: Span(32), ..with_syncs(&[0, 0, 0]) };
-        let hands_over = |&round: &u64| {
+        (1..200).find_map(|round| {
             let voter = faster_voter(&replica, Timer::Renew, &delays);
             delays.stall = stall(&replica, Timer::Renew, &delays);
+            if round == 2 {
+                delays.slow = ServerSet::EMPTY;
+            }
             super::renew(&mut replica, WITHOUT_END, NOW, &mut Effects::new());
             let grant = Message::Grant { view: MINE, round, committed: Slot::NONE };
-            for from in [ME, OTHER].into_iter().filter(|_| are_renewals_answered) {
-                give(&mut replica, from, grant.clone());
-            }
-            voter == Some(OTHER)
-        };
-        (1..200).filter(hands_over).collect()
+            [ME, OTHER].into_iter().for_each(|from| _ = give(&mut replica, from, grant.clone()));
+            Some((round, voter?))
+        })
     }
 
     #[test]
-    fn a_stalled_leader_hands_over_once_if_its_renewals_are_late_and_the_others_are_near() {
+    fn a_stalled_leader_hands_over_if_the_others_are_near() {
         let limit = with_leases().renew_interval;
-        assert_eq!(handovers(limit, false).len(), 1);
-        assert!(handovers(limit, true).is_empty());
-        assert!(handovers(Span(limit.0 + 1), false).is_empty());
+        assert!(handover(with_round_trip(limit)).is_some());
+        assert_eq!(handover(with_round_trip(Span(limit.0 + 1))), None);
     }
 
     #[test]
-    fn a_stalled_leader_waits_for_twelve_more_round_trips_of_the_others_before_a_handover() {
-        let interval = with_leases().renew_interval;
-        assert_eq!(handovers(interval, false), [handovers(Span::ZERO, false)[0] + 12]);
+    fn a_stalled_leader_waits_for_twelve_more_round_trips_and_syncs_of_the_others() {
+        let (interval, near) = (with_leases().renew_interval, with_round_trip(Span::ZERO));
+        let (soonest, voter) = handover(near.clone()).unwrap();
+        assert_eq!(handover(with_round_trip(interval)), Some((soonest + 12, voter)));
+        let slow_disk = Delays { reachable: with_syncs(&[0, 0, interval.0]).reachable, ..near };
+        assert_eq!(handover(slow_disk), Some((soonest + 12, voter)));
+    }
+
+    #[test]
+    fn a_voter_that_is_catching_up_counts_for_the_next_quorum_but_does_not_take_over() {
+        let successor = |lagging| {
+            handover(Delays { catching_up: set(lagging), ..with_round_trip(Span::ZERO) }).map(|(_, it)| it)
+        };
+        assert_eq!([&[2][..], &[1], &[1, 2]].map(successor), [Some(OTHER), Some(THIRD), None]);
+    }
+
+    #[test]
+    fn a_server_that_was_slow_when_a_stall_began_does_not_take_over() {
+        let successor =
+            |slow| handover(Delays { slow: set(slow), ..with_round_trip(Span::ZERO) }).map(|(_, it)| it);
+        assert_eq!([&[1][..], &[1, 2]].map(successor), [Some(THIRD), None]);
+    }
+
+    #[test]
+    fn a_slow_server_gets_no_group_back_although_its_idle_links_are_near() {
+        let (replica, links) = (leader(with_leases()), with_round_trip(Span::ZERO).links);
+        let may = |slow| may_rebalance(&replica, OTHER, &links, set(slow));
+        assert!(may(&[]) && !may(&[1]));
     }
 }

@@ -7,3 +7,4 @@ pub(crate) mod execute;
 pub(crate) mod journal;
 pub(crate) mod leadership;
 pub(crate) mod tracing;
+pub(crate) mod slow_leaders;

@@ -9,11 +9,11 @@ use spec::{Command, Input, LocalTime, ServerId, ServerSet, Span};
 
 use super::delays::HUNG_AFTER;
 use crate::clock::{Clock, millis};
-use crate::peer_message::PeerMessage;
+use crate::peer_message::{AddedMessage, PeerMessage};
 use crate::server::core::Core;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
-use crate::wire::Answer;
+use crate::wire::{Answer, GROUP};
 
 /// How long a home server must be ready before it gets the leadership back, so that a flapping server does not lead.
 const HOME_AFTER: Span = millis(5_000);
@@ -38,10 +38,11 @@ impl Leadership {
         let (now, before) = (core.clock.now(), std::mem::take(&mut self.leads_for_another));
         // A window of long values can take many seconds on a slow path, and a new leader serves nobody until it has them.
         let receiving: ServerSet = core.mesh.all().transfers.iter().map(|it| it.to).collect();
+        let slow = core.slow_leaders.peers(now);
         for id in core.groups.hosted_ids() {
             let home = core.roster(id).and_then(|roster| {
                 let is_near = |&home: &ServerId| {
-                    timeouts::may_rebalance(&roster.group.replica, home, &core.mesh.links())
+                    timeouts::may_rebalance(&roster.group.replica, home, &core.mesh.links(), slow)
                 };
                 roster.waiting_home().filter(is_near)
             });
@@ -52,6 +53,26 @@ impl Leadership {
             } else {
                 transfer(core, id, home);
             }
+        }
+    }
+}
+
+/// Hands a group over to a [faster voter](timeouts::faster_voter), and begins a back-off.
+pub(crate) fn give_up_as_slow(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    group: u16,
+    successor: ServerId,
+) {
+    core.slow_leaders.on_handover(core.clock.now());
+    share_back_off(core);
+    give_up(core, group, Some(successor));
+}
+
+/// Tells the peers if this server wants no group back. Call it with each heartbeat.
+pub(crate) fn share_back_off(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+    if core.slow_leaders.backs_off(core.clock.now()) {
+        for to in core.groups.directory().servers().iter().filter(|&it| it != core.setup.server) {
+            core.io.endpoint.send_added(to, GROUP, &AddedMessage::SlowLeader);
         }
     }
 }
@@ -126,7 +147,7 @@ pub(crate) fn resign(core: &mut Core<impl Clock, impl Storage, impl Network, imp
 }
 
 /// Ends this server's leadership of one group, by a transfer if that is possible.
-pub(crate) fn give_up(
+fn give_up(
     core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
     group: u16,
     successor: Option<ServerId>,

@@ -83,6 +83,8 @@ pub(super) enum Fault {
     HungAndCut,
     /// Its links become [slow](SLOW).
     Slow,
+    /// Only values take long on its links, so its renewals are answered in time, and its idle links look fast.
+    Thin,
     /// It hands over to the [`LAGGARD`], after the others have trimmed their logs.
     LaggardLeads,
     /// It does the same, and dies. So every quorum needs the laggard's vote.
@@ -114,6 +116,8 @@ pub(super) struct Servers {
     pub(super) failed_at: i64,
     reported: Reported,
     servers: [Server; 3],
+    /// See [`Delays::slow`]. No run outlasts a back-off.
+    slow: ServerSet,
     cluster: Cluster<'static>,
 }
 
@@ -130,6 +134,7 @@ impl Servers {
             failed_at: 0,
             reported,
             servers: syncs.map(|last_sync| Server { last_sync, ..Server::default() }),
+            slow: ServerSet::EMPTY,
             cluster,
         }
     }
@@ -169,6 +174,8 @@ impl Servers {
             self.give(server, Event::Cut { outwards: true, until: FOR_GOOD });
         } else if fault == Fault::Slow {
             self.slow_down(server);
+        } else if fault == Fault::Thin {
+            self.cluster.steady.iter_mut().for_each(|it| it.slow = Some((server, it.latency, SLOW.1)));
         } else if fault == Fault::Restart {
             self.setting.syncs = [0; 3];
             self.cluster.steady.iter_mut().for_each(|it| it.syncs.fill(0));
@@ -292,6 +299,7 @@ impl Servers {
             links: in_touch.iter().filter(|_| reported.links).flat_map(links_of).collect(),
             stall: self.servers[usize::from(me.0)].stall,
             stall_max: STALL_MAX,
+            slow: self.slow,
             report_age_max: REPORT_AGE_MAX,
             proposal_arrives_at: in_touch.intersection(proposals.map(|it| it.0).collect()),
             promise_silent_for: promises
@@ -314,8 +322,8 @@ impl Servers {
         server.forwarded = timeouts::forwarded(replica, timer, &facts);
         server.stall = timeouts::stall(replica, timer, &facts);
         if let Some(voter) = timeouts::faster_voter(replica, timer, &facts) {
-            if !self.reported.handovers {
-                server.stall = Stall::default();
+            if self.reported.handovers {
+                self.slow.insert(me);
             }
             return self.hand_over(me, voter);
         }
@@ -336,10 +344,10 @@ impl Servers {
     /// The slow server is the group's home, to which any other leader would give way.
     fn rebalance(&mut self, me: ServerId) {
         let replica = self.cluster.replica(me);
-        if let (Some((home, Fault::Slow)), Role::Leading(_)) = (self.fault, replica.role())
+        if let (Some((home, Fault::Slow | Fault::Thin)), Role::Leading(_)) = (self.fault, replica.role())
             && home != me
             && !self.setting.is_congested
-            && (timeouts::may_rebalance(replica, home, &self.facts(me, 0).links) || !self.reported.slow_homes)
+            && (timeouts::may_rebalance(replica, home, &self.facts(me, 0).links, self.slow) || !self.reported.slow_homes)
         {
             self.hand_over(me, home);
         }
