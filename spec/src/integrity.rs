@@ -11,3 +11,4 @@ pub mod lineage;
 pub mod read_index;
 pub mod salvage;
 pub mod slow_reads;
+pub mod switch;

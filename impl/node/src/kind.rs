@@ -20,7 +20,7 @@ use evidence::Evidence;
 
 const FILE: &str = "machine";
 
-/// Backups store these numbers.
+/// Backups store these numbers, and servers tell them to each other.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Kind {
     /// The key-value store, or a wrapper that forwards its extension.

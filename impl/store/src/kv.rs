@@ -4,7 +4,7 @@
 //! another. A [`Store`] is one group's shard; `router.rs` routes requests to groups and drives cross-group transactions.
 //!
 //! A key with a lifetime lives at least that long by the leader's clock, and at most half a second longer unless the leader
-//! changes.
+//! changes. If no tick can be committed by then, reads of that key wait.
 
 #[doc(hidden)]
 pub mod allowance;
@@ -37,6 +37,7 @@ mod stopwatch;
 mod store;
 #[cfg(test)]
 mod tests;
+mod tombstones;
 mod transaction;
 mod views;
 

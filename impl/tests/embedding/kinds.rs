@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use leasehold::data::{self, Recover};
 use leasehold::kv::Change;
 use leasehold::node::StartError;
+use leasehold::spec::Slot;
 use leasehold::{Node, Reason, Store};
 
 use crate::embedding::wrapped::Wrapper;
@@ -156,4 +157,22 @@ fn a_wrong_start_without_a_vote_binds_nobody_and_a_recovered_directory_keeps_its
     KINDS.into_iter().for_each(|kind| drop(start(&cluster, kind).unwrap()));
     data::recover(&cluster.config(0), Recover { at_least: 1, force: true }).unwrap();
     assert_only_for(&cluster, "merged");
+}
+
+#[test]
+fn the_wrong_program_in_an_empty_directory_is_ignored_and_the_right_one_can_follow() {
+    let mut cluster = Cluster::of(3).in_process().prepare();
+    cluster.launch_machine(0, |_| Tally::default());
+    (1..3).for_each(|server| cluster.launch(server));
+    cluster.assert_says("kv put k v", 0, &[]);
+    wait_until("both sides say so", || {
+        (0..3).all(|server| {
+            cluster.alarms(server).iter().any(|it| it.contains("another kind of state machine"))
+        })
+    });
+    assert_eq!(cluster.status(0).unwrap().committed, Slot::NONE);
+
+    cluster.stop(0);
+    cluster.launch(0);
+    cluster.await_equal();
 }

@@ -18,7 +18,7 @@ use leasehold_testkit::internal::workloads::requests::Requests;
 use leasehold_testkit::internal::world::Faults;
 use leasehold_testkit::internal::world::World;
 use leasehold_testkit::internal::world::workload::Pace;
-use spec::Slot;
+use spec::{ServerId, Slot};
 
 use super::scripted::{calm, calmed};
 use super::seeds;
@@ -331,4 +331,38 @@ fn the_pacer_does_not_flood_a_link_after_a_pause() {
 #[test]
 fn a_catch_up_goes_on_by_snapshot_if_the_leader_drops_its_log_meanwhile() {
     transfer(821_238_546).unwrap_or_else(|report| panic!("{report}"));
+}
+
+/// The leader's renewals pass its long values, and it starves one follower. Its links look fast again once they are idle.
+#[needs::long]
+#[test]
+fn a_leader_with_a_thin_uplink_hands_over_each_time_that_it_leads() {
+    let plan = Plan { clients: 4, keys: false, snapshot_slots: 100_000, ..calm(0).plan };
+    let subject =
+        Rc::new(Subject { updates: Some(Box::new(|_| Vec::new())), ..Subject::new(|| Ledger::new(false)) });
+    let world = &mut calmed(Traffic::world(&plan, Faults::default(), &subject, None));
+    world.links.routers =
+        Some(Routers { rng: Rng::seeded(1), round_trip_max: millis(2), routes: BTreeMap::new() });
+    world.heal();
+    world.silence.allow(millis(200_000));
+    world.workload_as_mut::<Requests<Traffic>>().pace_all_clients();
+    let warm = world.now + millis(3_000).0;
+    run_until(world, true, "a leader", |it| it.now > warm && it.holder().is_some()).unwrap();
+    let thin = world.holder().unwrap();
+    let address = world.addresses[thin].ip();
+    for ((from, _), route) in world.links.routers.iter_mut().flat_map(|it| &mut it.routes) {
+        route.megabits = if *from == address { 1 } else { 1_000 };
+    }
+    world.workload.set_pace(Pace::Steady(100_000, millis(500)), world.now);
+    for _ in 0..2 {
+        let begun = world.now;
+        run_until(world, true, "a hand-over", |it| it.holder().is_some_and(|it| it != thin)).unwrap();
+        assert!(world.now - begun < millis(3_000).0, "it took {} ms", (world.now - begun) / millis(1).0);
+        let rested = world.now + millis(3_000).0;
+        run_until(world, true, "a catch-up", |it| it.now > rested && it.holder().is_some()).unwrap();
+        let leader = world.holder().unwrap();
+        let process = world.servers[leader].process.as_mut().unwrap();
+        assert!(process.transfer(GROUP, ServerId(u8::try_from(thin).unwrap())));
+        run_until(world, true, "its return", |it| it.holder() == Some(thin)).unwrap();
+    }
 }

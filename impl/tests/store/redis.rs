@@ -3,6 +3,8 @@
 mod budgets;
 mod dead_groups;
 mod differential;
+mod new_cluster;
+mod overdue;
 mod pipelines;
 mod resp;
 mod sentinel;

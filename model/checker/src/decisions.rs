@@ -9,6 +9,7 @@ mod exhaust;
 mod patience;
 mod reads;
 mod salvage;
+mod switch;
 mod versions;
 mod world;
 
@@ -16,7 +17,7 @@ pub use world::{Decision, Mistake, Run, Sample, SearchResult, Task};
 
 /// All of the models.
 // A constant would have the searches compiled in the crate that uses it, which is not optimised.
-pub static DECISIONS: [Decision; 8] = [
+pub static DECISIONS: [Decision; 9] = [
     applying::DECISION,
     reads::DECISION,
     cluster::DECISION,
@@ -25,4 +26,5 @@ pub static DECISIONS: [Decision; 8] = [
     cluster::FENCING,
     salvage::DECISION,
     patience::DECISION,
+    switch::DECISION,
 ];

@@ -40,6 +40,7 @@ pub type Link = (ServerId, ServerId, Span);
 pub struct Stall {
     /// The view and its first free slot when the count began. The count begins anew once all slots before that one are committed.
     since: Option<(View, Slot)>,
+    /// Only those at which another voter could have taken over. A wait for an outage or a catch-up says nothing about the leader.
     renewals: u32,
     /// The servers that were [`Delays::slow`] during the count. A long value must not lose its progress because a back-off has ended.
     slow: ServerSet,
@@ -207,7 +208,8 @@ pub fn stall(replica: &Replica<impl Value, impl Rules>, timer: Timer, delays: &D
     let (Timer::Renew, Role::Leading(leading)) = (timer, replica.role()) else { return delays.stall };
     let Stall { since, renewals, slow } = delays.stall;
     if is_stalled(replica, delays.stall) {
-        Stall { since, renewals: renewals.saturating_add(1), slow: slow.union(delays.slow) }
+        let counts = successor(replica, delays, WITHOUT_END).is_some();
+        Stall { since, renewals: renewals.saturating_add(counts.into()), slow: slow.union(delays.slow) }
     } else {
         Stall { since: Some((leading.view, leading.next)), renewals: 1, slow: delays.slow }
     }
@@ -228,23 +230,28 @@ pub fn faster_voter(
     timer: Timer,
     delays: &Delays,
 ) -> Option<ServerId> {
-    let (Timer::Renew, Role::Leading(leading)) = (timer, replica.role()) else { return None };
-    let (config, stall) = (replica.config(), delays.stall);
+    let waited = replica.config().renew_interval.times(delays.stall.renewals.into());
+    let is_due = timer == Timer::Renew && is_stalled(replica, delays.stall);
+    is_due.then(|| successor(replica, delays, Span(waited.0 - delays.stall_max.0)))?
+}
+
+/// The [`faster_voter`] of a stalled leader whose oldest proposal is `overdue`.
+fn successor(replica: &Replica<impl Value, impl Rules>, delays: &Delays, overdue: Span) -> Option<ServerId> {
+    let Role::Leading(leading) = replica.role() else { return None };
     let working = working(replica, delays).intersection(replica.epoch().membership.voters);
     let keeping_up = working.without(delays.catching_up);
-    if !is_stalled(replica, stall) || !is_quorum_of_both_phases(replica, keeping_up) {
+    if !is_quorum_of_both_phases(replica, keeping_up) {
         return None;
     }
-    let me = [config.me].into_iter().collect();
-    let mut candidates = keeping_up.without(me).without(stall.slow.union(delays.slow)).iter();
+    let me = [replica.config().me].into_iter().collect();
+    let mut candidates = keeping_up.without(me).without(delays.stall.slow.union(delays.slow)).iter();
     let is_catching_up = !leading.proposals.contains_key(&replica.history().committed().next());
     if is_catching_up {
         return candidates.find(|&voter| has_near_quorum(replica, voter, keeping_up, &delays.links));
     }
-    let overdue = config.renew_interval.times(stall.renewals.into()).0 - delays.stall_max.0;
     let sync = |server| delays.reachable.iter().find(|it| it.server == server).map_or(0, |it| it.sync.0);
     let is_faster = |&(server, _, round_trip): &Link| {
-        Span(round_trip.0.saturating_add(sync(server))).times(STALL_ROUND_TRIPS).0 <= overdue
+        Span(round_trip.0.saturating_add(sync(server))).times(STALL_ROUND_TRIPS) <= overdue
     };
     let links: Vec<_> = delays.links.iter().copied().filter(is_faster).collect();
     candidates.find(|&voter| has_near_quorum(replica, voter, working.without(me), &links))
@@ -580,15 +587,18 @@ mod tests {
     }
 
     /// The first renewal at which a leader is to hand over, and to whom. Its renewals are answered, and its proposal is not.
-    fn handover(mut delays: Delays) -> Option<(u64, ServerId)> {
+    fn handover(delays: Delays) -> Option<(u64, ServerId)> {
+        handover_with(delays, |_, _| {})
+    }
+
+    /// Like [`handover`], where `change` is called after each renewal.
+    fn handover_with(mut delays: Delays, change: impl Fn(u64, &mut Delays)) -> Option<(u64, ServerId)> {
         let mut replica = leader(with_leases());
         replica.submit(open(1), &mut Effects::new());
         (1..200).find_map(|round| {
             let voter = faster_voter(&replica, Timer::Renew, &delays);
             delays.stall = stall(&replica, Timer::Renew, &delays);
-            if round == 2 {
-                delays.slow = ServerSet::EMPTY;
-            }
+            change(round, &mut delays);
             super::renew(&mut replica, WITHOUT_END, NOW, &mut Effects::new());
             let grant = Message::Grant { view: MINE, round, committed: Slot::NONE };
             [ME, OTHER].into_iter().for_each(|from| _ = give(&mut replica, from, grant.clone()));
@@ -622,9 +632,20 @@ mod tests {
 
     #[test]
     fn a_server_that_was_slow_when_a_stall_began_does_not_take_over() {
-        let successor =
-            |slow| handover(Delays { slow: set(slow), ..with_round_trip(Span::ZERO) }).map(|(_, it)| it);
+        let successor = |slow| {
+            let delays = Delays { slow: set(slow), ..with_round_trip(Span::ZERO) };
+            handover_with(delays, |_, delays| delays.slow = ServerSet::EMPTY).map(|(_, voter)| voter)
+        };
         assert_eq!([&[1][..], &[1, 2]].map(successor), [Some(THIRD), None]);
+    }
+
+    #[test]
+    fn a_wait_for_voters_that_were_catching_up_does_not_count_against_the_leader() {
+        let (soonest, voter) = handover(with_round_trip(Span::ZERO)).unwrap();
+        let delays = Delays { catching_up: set(&[1, 2]), ..with_round_trip(Span::ZERO) };
+        let catch_up =
+            |round, delays: &mut Delays| delays.catching_up = set(if round < 51 { &[1, 2] } else { &[] });
+        assert_eq!(handover_with(delays, catch_up), Some((soonest + 50, voter)));
     }
 
     #[test]

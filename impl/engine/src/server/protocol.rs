@@ -6,5 +6,5 @@ pub(crate) mod dispatch;
 pub(crate) mod execute;
 pub(crate) mod journal;
 pub(crate) mod leadership;
-pub(crate) mod tracing;
 pub(crate) mod slow_leaders;
+pub(crate) mod tracing;

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use leasehold_engine::internal::first_state_bytes;
+use leasehold_engine::internal::{first_state_bytes, is_marker, is_switch_of_store};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::storage::wal::Identity;
 use leasehold_store::kv::Change;
@@ -14,8 +14,8 @@ use super::Kind;
 
 /// Begins an entry of the merged order, and follows a length of four bytes in its snapshots.
 const MERGED: &[u8] = b"\xFFLM";
-/// Begins the store's snapshot once it has a quota.
-const STORE_WITH_QUOTA: &[u8] = b"\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\x01\x04";
+/// Begins the store's snapshot. A format of 4 or more follows once the store has a quota or the switch.
+const STORE: &[u8] = b"\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\x01";
 /// Begins an update that concerns the quota.
 const CONTROL: u8 = 0x7F;
 
@@ -25,7 +25,7 @@ pub(super) struct Evidence {
     store: u64,
     own: u64,
     merged: u64,
-    /// A quota is set only once every server has run the store.
+    /// A quota or the store's switch is set only once every server has run the store.
     has_quota: bool,
     has_data: bool,
     /// Some change names a key. A small number can look like one that does not.
@@ -37,9 +37,10 @@ pub(super) struct Evidence {
 impl Evidence {
     pub(super) fn of(dir: &Path, identity: Identity, records: &[(u16, Record<Payload>)]) -> Self {
         let mut evidence = Self::default();
-        if let Some(state) = first_state_bytes(dir, identity, STORE_WITH_QUOTA.len() as u64) {
+        if let Some(state) = first_state_bytes(dir, identity, STORE.len() as u64 + 1) {
             evidence.is_snapshot_merged = Some(state.get(4..).is_some_and(|head| head.starts_with(MERGED)));
-            (evidence.has_data, evidence.has_quota) = (true, state == STORE_WITH_QUOTA);
+            (evidence.has_data, evidence.has_quota) =
+                (true, matches!(state.strip_prefix(STORE), Some([4..=u8::MAX])));
         }
         for (_, record) in records {
             match record {
@@ -57,12 +58,14 @@ impl Evidence {
         self.has_data = true;
         if let Ok(((CONTROL, control), [])) = postcard::take_from_bytes::<(u8, Control)>(update) {
             self.has_quota |= !matches!(control, Control::Call(_) | Control::Present { .. });
+        } else if is_switch_of_store(update) {
+            self.has_quota = true;
         } else if update.starts_with(MERGED) {
             self.merged += 1;
         } else if let Some(change) = as_change(update) {
             self.store += 1;
             self.has_key |= change.keys().any(|key| !key.is_empty());
-        } else if !update.is_empty() {
+        } else if !update.is_empty() && !is_marker(update) {
             self.own += 1;
         }
     }

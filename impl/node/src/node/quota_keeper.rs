@@ -1,13 +1,13 @@
 //! Gives the key-value store its first quota, spreads the quota to every group, and warns before it is reached.
 //!
-//! Servers of a release without quotas would diverge from a store that has one. So the first group's leader calls the roll through
-//! the log, in updates that change nothing in any release. Each server answers with the quota that its memory allows. Once all have,
-//! the leader sets the lowest.
+//! After the [switch](spec::internal::switch), the first group's leader calls the roll through the log. Each server answers with the quota
+//! that its memory allows, and the leader sets the lowest. It does not wait for a server that is down.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use leasehold_engine::clock::{Clock, millis};
 use leasehold_engine::host::{Applied, NodeError};
+use leasehold_engine::internal::is_switched;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::server::Server;
 use leasehold_engine::state_machine::StateMachine;
@@ -17,7 +17,7 @@ use leasehold_store::kv::control::{Control, Inquiry, Report};
 use leasehold_store::kv::{GROUPS_MAX, Reply, Usage};
 use leasehold_transport::Network;
 use spec::shard::{DIRECTORY, GroupId};
-use spec::{LocalTime, ServerId, Slot, Span};
+use spec::{LocalTime, ServerId, Span};
 use tokio::sync::oneshot::{self, Receiver, error::TryRecvError};
 
 use crate::frontend::usage::LatestUsage;
@@ -25,12 +25,10 @@ use crate::memory::{DEFAULT_QUOTA_MAX, Limits};
 
 /// How often the stores are looked at.
 const LOOK_INTERVAL: Span = millis(50);
-/// For so long after the first write, a server without a quota looks after every step, so that a new cluster's first clients find one.
+/// For so long after the switch, a server without a quota looks after every step, so that a new cluster's first clients find one.
 const EAGER_FOR: Span = millis(5000);
-/// How long a roll call waits for every server before the next begins.
-const CALL_INTERVAL: Span = millis(5000);
-/// After so many roll calls without a full answer, the leader raises an alarm.
-const CALLS_BEFORE_ALARM: u32 = 12;
+/// How long a roll call waits for a server that is heard.
+const CALL_FOR: Span = millis(1000);
 /// An alarm is raised when a group has filled so much of its share, and again only after it was below the lower mark.
 const ALARM_PERCENT: u128 = 80;
 const CALM_PERCENT: u128 = 70;
@@ -48,9 +46,8 @@ pub struct QuotaKeeper {
     eager_until: Option<LocalTime>,
     /// The update in flight in each group.
     proposed: BTreeMap<GroupId, Receiver<Result<Applied, NodeError>>>,
-    /// This server's latest roll call, and when it is given up. Answers to another call may be from before a downgrade.
+    /// This server's latest roll call, and when it ends.
     call: Option<(u64, LocalTime)>,
-    calls: u32,
     /// The groups, and the quota, about which an alarm was raised.
     nearly_full: BTreeSet<GroupId>,
     unaffordable: Option<u64>,
@@ -74,7 +71,6 @@ impl QuotaKeeper {
             eager_until: None,
             proposed,
             call: None,
-            calls: 0,
             nearly_full,
             unaffordable: None,
         }
@@ -94,14 +90,12 @@ impl QuotaKeeper {
         };
         let reports: BTreeMap<_, _> =
             (0..GROUPS_MAX).filter_map(|group| Some((group, report(group)?))).collect();
-        // A new cluster's settings may be corrected until its log holds something, so the first write must be a client's.
-        let has_log = |&group| server.replica(group).is_some_and(|it| it.history().committed() > Slot::NONE);
-        let is_used = reports.keys().any(has_log);
-        let is_eager = (!is_used || now < *self.eager_until.get_or_insert(now + EAGER_FOR))
+        let is_switched = is_switched(server);
+        let is_eager = (!is_switched || now < *self.eager_until.get_or_insert(now + EAGER_FOR))
             && reports.get(&DIRECTORY).is_some_and(|directory| directory.quota.is_none());
         self.look_at = if is_eager { now } else { now + LOOK_INTERVAL };
         let usage = reports.iter().map(|(&group, report)| (group, report.usage())).collect();
-        let mut alarms = self.alarms(&usage);
+        let alarms = self.alarms(&usage);
         self.latest.set(usage);
         self.proposed.retain(|_, result| result.try_recv() == Err(TryRecvError::Empty));
         match reports.get(&DIRECTORY).map(|directory| directory.quota) {
@@ -112,55 +106,43 @@ impl QuotaKeeper {
                     }
                 }
             }
-            Some(None) if is_used && self.proposed.is_empty() => {
-                alarms.extend(self.call_the_roll(server, &reports));
-            }
+            Some(None) if is_switched && self.proposed.is_empty() => self.call_the_roll(server, &reports),
             _ => {}
         }
         alarms
     }
 
-    /// Takes this server's next step towards the first quota. Returns an alarm if that takes long.
+    /// Takes this server's next step towards the first quota.
     fn call_the_roll(
         &mut self,
         server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
         reports: &BTreeMap<GroupId, Report>,
-    ) -> Option<String> {
-        let roll = &reports[&DIRECTORY].roll_call;
-        let now = server.now();
+    ) {
+        // Also a server that is a member of other groups only: it reads the first group's log, and forwards its answer.
+        let (roll, members, now) = (&reports[&DIRECTORY].roll_call, server.all_members(), server.now());
+        let is_absent = |id: ServerId| members.contains(id) && !roll.present.contains_key(&id);
         if !leads(server, DIRECTORY) {
             self.call = None;
-            let call = roll
-                .call
-                .filter(|_| !roll.present.contains_key(&self.me) && server.all_members().contains(self.me))?;
-            let affords = self.affords;
-            self.propose(server, DIRECTORY, Control::Present { call, server: self.me, affords });
-            return None;
+            if let Some(call) = roll.call.filter(|_| is_absent(self.me)) {
+                let (me, affords) = (self.me, self.affords);
+                self.propose(server, DIRECTORY, Control::Present { call, server: me, affords });
+            }
+            return;
         }
-        // Also a server that is a member of other groups only: it reads the first group's log, and forwards its answer.
-        let members = server.all_members();
-        let absent: Vec<_> =
-            members.iter().filter(|id| *id != self.me && !roll.present.contains_key(id)).collect();
+        let is_awaited = |id: ServerId| id != self.me && is_absent(id) && !server.is_silent(id);
         match self.call {
-            Some((call, _)) if roll.call == Some(call) && absent.is_empty() => {
+            Some((call, until))
+                if now >= until || roll.call == Some(call) && !members.iter().any(is_awaited) =>
+            {
                 let answers = members.iter().filter_map(|id| roll.present.get(&id).copied());
                 let affords = answers.fold(self.affords, u64::min);
                 self.propose(server, DIRECTORY, Control::Begin(first_quota(affords, reports.values())));
-                None
             }
-            Some((_, until)) if now < until => None,
-            _ => {
+            Some(_) => {}
+            None => {
                 let call = self.rng.next_u64();
-                self.call = Some((call, now + CALL_INTERVAL));
-                self.calls = self.calls.saturating_add(1);
+                self.call = Some((call, now + CALL_FOR));
                 self.propose(server, DIRECTORY, Control::Call(call));
-                let absent = absent.iter().map(|id| id.0.to_string()).collect::<Vec<_>>().join(", ");
-                (self.calls == CALLS_BEFORE_ALARM).then(|| {
-                    format!(
-                        "the store has no quota, so it can outgrow the servers' memory. It gets one when these servers are up \
-                         and run this release, or are removed: {absent}"
-                    )
-                })
             }
         }
     }
@@ -224,6 +206,7 @@ fn first_quota<'a>(affords: u64, reports: impl Iterator<Item = &'a Report>) -> u
 #[cfg(test)]
 mod tests {
     use leasehold_store::kv::{Change, Store};
+    use spec::Slot;
 
     use super::*;
 

@@ -18,8 +18,7 @@ const TAG: u8 = 0x7F;
 
 /// An update that concerns the quota.
 ///
-/// A store with a quota gives results that earlier releases do not give. So it gets its first one only after a roll call has shown
-/// that every server knows quotas. Until then these updates are answered as those releases answer them.
+/// A roll call collects what the servers' memory allows. Its updates change nothing, and are answered as malformed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Control {
@@ -27,9 +26,9 @@ pub enum Control {
     Call(u64),
     /// Answers a roll call, with the quota that the server's memory allows.
     Present { call: u64, server: ServerId, affords: u64 },
-    /// Sets the quota unless there is one. Every server must have answered a roll call.
+    /// Sets the quota unless there is one.
     Begin(u64),
-    /// Changes the quota if there is one. Sent to the first group.
+    /// Changes the quota if there is one, or the store has had the switch. Sent to the first group.
     Set(u64),
     /// Adopts the first group's quota, unless a later one is known.
     Adopt(Quota),

@@ -44,6 +44,8 @@ pub(crate) enum Answer {
     Page { entries: Vec<(Key, Entry)>, more: bool, revision: Slot },
     /// Unless there are `more`, the page after the last key is the last.
     Bounds { keys: Vec<Key>, more: bool },
+    /// In place of a page: see [`Reply::Overdue`](super::Reply::Overdue).
+    Overdue,
 }
 
 /// All or part of a slot's update, followed by its notes.

@@ -5,11 +5,11 @@
 //!
 //! - two ticks never count the same time. Each names the tick that it was measured from, and is ignored if another came between.
 //!   That tick's proposer continues from its own measurement; any other server starts afresh;
-//! - a lifetime starts with the first tick whose proposer read its clock after applying the change that set the lifetime. Earlier
-//!   time is not charged to the key;
-//! - a key that moves takes along what was left of its lifetime when the old group read it. The tick that starts this in the new
-//!   group also says how long ago the key arrived there, and charges it that time. So a move costs only the key's way from one
-//!   group to the other, however often it moves between two ticks.
+//! - a lifetime starts with the first tick whose proposer read its clock after applying the change that set the lifetime. That tick
+//!   also says how long before the proposer had applied the change, and charges the key that time. So a lifetime is not longer
+//!   because ticks had to wait;
+//! - a key that moves takes along what was left of its lifetime when the old group read it, and counts from its arrival in the new
+//!   group. So a move costs only the key's way from one group to the other, however often it moves between two ticks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,6 +21,8 @@ use super::request::Lifetime;
 const NANOS_PER_MILLI: u64 = 1_000_000;
 /// One tick counts an hour at most, because any writer can send one and the clock never goes back.
 const TICK_NANOS_MAX: u64 = 3_600_000 * NANOS_PER_MILLI;
+/// How long after its end a key may still be read.
+const LATE_NANOS_MAX: u64 = 500 * NANOS_PER_MILLI;
 /// The most keys that one tick removes, and about the most lifetimes that it starts. The rest go in the next tick.
 pub(super) const TICK_KEYS_MAX: usize = 4096;
 /// About the most bytes of expired keys in one tick.
@@ -38,7 +40,7 @@ pub(super) enum End {
 }
 
 impl End {
-    const FIRST: Self = Self::At(0);
+    pub(super) const FIRST: Self = Self::At(0);
 
     fn put_off(self, by: u64) -> Self {
         match self {
@@ -48,7 +50,7 @@ impl End {
     }
 }
 
-/// The nanoseconds since keys came from another group, by the slot in which they did. It follows a tick in its update.
+/// The nanoseconds since lifetimes were set, by the slot that set them. It follows a tick in its update.
 pub(super) type Ages = BTreeMap<Slot, u64>;
 
 /// The store's clock, and the keys that expire.
@@ -86,12 +88,6 @@ impl Lifetimes {
     /// Whether a key's time is up, and no tick has removed it yet.
     pub(super) fn has_overdue(&self) -> bool {
         self.ends.range((End::FIRST, Vec::new())..).next().is_some_and(|&(end, _)| self.is_over(end))
-    }
-
-    /// Whether a lifetime that was set in this slot has not started yet.
-    pub(super) fn is_pending(&self, slot: Slot) -> bool {
-        let next = self.ends.range((End::Later { slot, nanos: 0 }, Vec::new())..).next();
-        matches!(next, Some(&(End::Later { slot: set, .. }, _)) if set == slot)
     }
 
     /// The size of the index of expiring keys, as the quota counts it.
@@ -136,11 +132,29 @@ impl Lifetimes {
 
     /// The same after so many nanoseconds that the store's clock has not counted.
     pub(super) fn left_after(&self, end: End, uncounted: u64) -> u64 {
-        let nanos = match end {
+        self.left_nanos(end).saturating_sub(uncounted).div_ceil(NANOS_PER_MILLI)
+    }
+
+    fn left_nanos(&self, end: End) -> u64 {
+        match end {
             End::Later { nanos, .. } => nanos,
             End::At(at) => at.saturating_sub(self.now),
-        };
-        nanos.saturating_sub(uncounted).div_ceil(NANOS_PER_MILLI)
+        }
+    }
+
+    /// Whether a key would expire too late, after so many nanoseconds that the store's clock has not counted.
+    pub(super) fn is_late(&self, end: End, uncounted: u64) -> bool {
+        uncounted >= self.left_nanos(end).saturating_add(LATE_NANOS_MAX)
+    }
+
+    /// The keys whose lifetimes have not started.
+    pub(super) fn unstarted(&self) -> impl Iterator<Item = &(End, Vec<u8>)> {
+        self.ends.range(..(End::FIRST, Vec::new()))
+    }
+
+    /// The keys whose lifetimes have started and are not over, those that end first at the front.
+    pub(super) fn running(&self) -> impl Iterator<Item = &(End, Vec<u8>)> {
+        self.ends.range((End::At(self.now.saturating_add(1)), Vec::new())..)
     }
 
     /// The end, on this clock, that is as far away as `end` is on the clock of `other`.
@@ -166,26 +180,34 @@ impl Lifetimes {
         self.pending().take(TICK_KEYS_MAX).max().unwrap_or(Slot::NONE)
     }
 
-    /// Whether a tick that starts lifetimes up to `seen`, and removes `expired` keys after `passed`, leaves work for another.
-    pub(super) fn has_more(&self, seen: Slot, passed: Span, expired: usize) -> bool {
-        let then = End::At(self.now.saturating_add(length(passed)));
-        let next = self.ends.range((End::FIRST, Vec::new())..).nth(expired);
-        self.pending().next_back() > Some(seen) || next.is_some_and(|(end, _)| *end <= then)
+    /// The ages of the lifetimes that the next tick starts.
+    pub(super) fn ages(&self, age: impl Fn(Slot) -> u64) -> Ages {
+        self.pending().take(TICK_KEYS_MAX).map(|slot| (slot, age(slot))).filter(|&(_, age)| age > 0).collect()
     }
 
-    /// The keys that will have expired after `passed`, as many as fit one tick.
-    pub(super) fn over_after(&self, passed: Span) -> impl Iterator<Item = &[u8]> {
-        let then = End::At(self.now.saturating_add(length(passed)));
+    /// Whether a tick that starts lifetimes up to `seen`, and removes `expired` keys after `passed`, leaves work for another.
+    pub(super) fn has_more(&self, seen: Slot, passed: Span, ages: &Ages, expired: usize) -> bool {
+        self.pending().next_back() > Some(seen) || self.ended_after(passed, ages).nth(expired).is_some()
+    }
+
+    /// The keys that will have expired after a tick of `passed` and these ages, as many as fit that tick.
+    pub(super) fn over_after(&self, passed: Span, ages: &Ages) -> impl Iterator<Item = &[u8]> {
         let mut bytes = 0;
-        self.ends
-            .range((End::FIRST, Vec::new())..)
-            .take_while(move |(end, key)| {
-                let is_first = bytes == 0;
-                bytes += key.len();
-                *end <= then && (is_first || bytes <= EXPIRED_BYTES_MAX)
-            })
-            .take(TICK_KEYS_MAX)
-            .map(|(_, key)| key.as_slice())
+        let fits = move |key: &&[u8]| {
+            let is_first = bytes == 0;
+            bytes += key.len();
+            is_first || bytes <= EXPIRED_BYTES_MAX
+        };
+        self.ended_after(passed, ages).take_while(fits).take(TICK_KEYS_MAX)
+    }
+
+    fn ended_after(&self, passed: Span, ages: &Ages) -> impl Iterator<Item = &[u8]> {
+        let then = End::At(self.now.saturating_add(length(passed)));
+        let started = self.ends.range((End::FIRST, Vec::new())..).take_while(move |(end, _)| *end <= then);
+        let spent = self.unstarted().take(TICK_KEYS_MAX).filter(|(end, _)| {
+            matches!(end, End::Later { slot, nanos } if ages.get(slot).is_some_and(|age| age >= nanos))
+        });
+        started.chain(spent).map(|(_, key)| key.as_slice())
     }
 
     /// Advances the clock by the tick at `slot`.

@@ -1,5 +1,6 @@
 //! The store's answers to questions.
 
+use std::cell::Cell;
 use std::ops::Bound;
 
 use spec::Slot;
@@ -29,8 +30,9 @@ impl Store {
     /// The encoded reply.
     pub(super) fn answer(&self, question: &Question) -> Vec<u8> {
         match question {
-            Question::Get { key } => match (self.sharing.denial([key.as_slice()], false), self.value(key)) {
-                (None, Some(value)) => return Reply::encode_found(value),
+            Question::Get { key } => match (self.sharing.denial([key.as_slice()], false), self.record(key)) {
+                (None, Some(record)) if self.is_overdue(record) => Reply::Overdue,
+                (None, Some(record)) => return Reply::encode_found(record.value()),
                 (denial, _) => denial.unwrap_or(Reply::NotFound),
             },
             Question::List { prefix, after } => {
@@ -76,14 +78,45 @@ impl Store {
         }
     }
 
-    /// The milliseconds that are left of a lifetime, by this server's clock. A query may depend on that, and an update may not.
+    /// The nanoseconds of a lifetime that no tick has counted, by this server's clock. A query may depend on that, and an update may not.
+    fn uncounted(&self, end: End) -> u64 {
+        match end {
+            End::At(_) => self.stopwatch.since_tick(self.lifetimes.clock().1),
+            End::Later { slot, .. } => self.stopwatch.since_set(slot),
+        }
+    }
+
+    /// The milliseconds that are left of a lifetime, by this server's clock.
     fn left_now(&self, end: End) -> u64 {
-        let (_, tick) = self.lifetimes.clock();
-        let uncounted = match end {
-            End::At(_) => self.stopwatch.since_tick(tick),
-            End::Later { slot, .. } => self.stopwatch.since_set(slot, tick),
-        };
-        self.lifetimes.left_after(end, uncounted)
+        self.lifetimes.left_after(end, self.uncounted(end))
+    }
+
+    /// Whether a key is still there only because ticks are held up. No read may return such a key.
+    pub(super) fn is_overdue(&self, record: &Record) -> bool {
+        record.end().is_some_and(|end| self.is_late(end) && !self.is_expired(record))
+    }
+
+    fn is_late(&self, end: End) -> bool {
+        self.lifetimes.is_late(end, self.uncounted(end))
+    }
+
+    pub(super) fn reads_overdue(&self, steps: &[Step]) -> bool {
+        !self.lifetimes.is_empty()
+            && steps
+                .iter()
+                .filter_map(|step| self.records.get(&step.key))
+                .any(|record| self.is_overdue(record))
+    }
+
+    /// Whether a key with this prefix is overdue, or more keys may be than one query can look at.
+    pub(super) fn has_overdue_with(&self, prefix: &[u8]) -> bool {
+        // Each list is cut where no later key can be late, which is at its first key while ticks keep up.
+        let may_be_late = |&&(end, _): &&(End, _)| self.lifetimes.is_late(End::FIRST, self.uncounted(end));
+        let unstarted = self.lifetimes.unstarted().take_while(may_be_late);
+        let running = self.lifetimes.running().take_while(|&&(end, _)| self.is_late(end));
+        let mut keys = unstarted.chain(running);
+        keys.by_ref().take(SKIPPED_MAX).any(|(end, key)| key.starts_with(prefix) && self.is_late(*end))
+            || keys.next().is_some()
     }
 
     /// What clients are told is left. Zero means to them that the key is gone, and only a tick decides that.
@@ -104,6 +137,9 @@ impl Store {
         }
         if let Some(refused) = self.sharing.denial(steps.iter().map(|step| step.key.as_slice()), false) {
             return refused;
+        }
+        if self.reads_overdue(steps) {
+            return Reply::Overdue;
         }
         let (mut outcomes, mut bytes) = (Vec::with_capacity(steps.len()), 0);
         for step in steps {
@@ -144,8 +180,8 @@ impl Store {
         Reply::Scanned { entries, more, total: self.records.len() }
     }
 
-    /// A page of keys with a prefix, as many as fit one reply, and whether more follow. The page ends before the first key locked
-    /// by a transaction. After very many expired keys it ends with one of them, so that the next page has a place to begin.
+    /// A page of keys with a prefix, as many as fit one reply, and whether more follow. The page ends before the first key that is
+    /// locked or overdue. After very many expired keys it ends with one of them, so that the next page has a place to begin.
     fn page<T>(
         &self,
         prefix: &[u8],
@@ -154,14 +190,20 @@ impl Store {
         tell: impl Fn(&Record) -> T,
         bytes_of: impl Fn(&T) -> usize,
     ) -> Result<Page<T>, Reply> {
-        let records = with_prefix(&self.records, prefix, after);
+        let locked = self.sharing.first_locked(prefix, after);
+        let (end, met_overdue) = (locked.as_ref().map(|&(key, _)| key), Cell::new(false));
+        let records = with_prefix(&self.records, prefix, after)
+            .take_while(|record| end.is_none_or(|end| record.key() < end))
+            .take_while(|record| {
+                met_overdue.set(self.is_overdue(record));
+                !met_overdue.get()
+            });
         let filter = (|record: &Record| !self.is_expired(record), SKIPPED_MAX);
-        let Some((locked, reply)) = self.sharing.first_locked(prefix, after) else {
-            return Ok(fill(records, filter, max, tell, bytes_of));
-        };
-        let (entries, _) =
-            fill(records.take_while(|record| record.key() < locked), filter, max, tell, bytes_of);
-        if entries.is_empty() { Err(reply) } else { Ok((entries, true)) }
+        let (entries, more) = fill(records, filter, max, tell, bytes_of);
+        match (met_overdue.get() && max > 0).then_some(Reply::Overdue).or(locked.map(|(_, reply)| reply)) {
+            Some(denial) if entries.is_empty() => Err(denial),
+            denial => Ok((entries, more || denial.is_some() || met_overdue.get())),
+        }
     }
 }
 

@@ -16,7 +16,7 @@ pub struct Usage {
     pub keys: u64,
     /// What counts against the quota: the keys and values, and an overhead for each key.
     pub bytes: u64,
-    /// The quota of the whole store, in bytes. None until every server runs a release that has quotas.
+    /// The quota of the whole store, in bytes. None until just after the first write, or while a member runs an earlier release.
     pub quota: Option<u64>,
     /// This group's part of the quota, in proportion to its partitions.
     pub share: Option<u64>,

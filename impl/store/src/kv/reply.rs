@@ -102,6 +102,9 @@ pub enum Reply {
         /// Transactions that this group coordinated and committed, each with the other groups, which may not have finished.
         committed: Vec<(Slot, Vec<GroupId>)>,
     },
+    /// A question concerns a key whose time is up, and no tick has removed that key yet. Ask again: another leader could count the
+    /// time otherwise, so the key is neither there nor gone.
+    Overdue,
 }
 
 /// The outcome of a step.
@@ -121,6 +124,8 @@ pub enum Outcome {
     NotANumber,
     /// Append: the value would be too long for a message; the step was skipped.
     TooLong,
+    /// Watch: the key has no value, and its group has reached this revision.
+    Absent(Slot),
 }
 
 /// A key's value and metadata.

@@ -12,7 +12,7 @@ use crate::byte_string;
 /// A new operation on one key is an [`Action`], so that transactions have it, too.
 ///
 /// In both enums, add new variants last, because the position is the tag in the log; [`Store`](super::Store) defines the
-/// behaviour. A new variant may be used once all servers support it.
+/// behaviour. A new variant counts only after the [switch](spec::internal::switch).
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound(serialize = "B: AsRef<[u8]>", deserialize = "B: From<&'de [u8]>"))]
 pub enum Change<B = Vec<u8>> {
@@ -167,6 +167,9 @@ pub enum Condition<B = Vec<u8>> {
     /// It has a value and has not changed after this slot: the revision of a read, or that of a change. It does not hold
     /// for a revision that the store has not reached.
     UnchangedSince(Slot),
+    /// It has no value, and has had none since this revision, which an [`Action::Watch`] has reported. Only a guard may have this
+    /// condition. The change is malformed until every server is upgraded.
+    AbsentSince(Slot),
 }
 
 /// An operation on one key.
@@ -206,6 +209,8 @@ pub enum Action<B = Vec<u8>> {
     Append(#[serde(with = "byte_string")] B),
     /// Gives it another lifetime.
     Live(Lifetime),
+    /// Like `Look`, but a key without a value gives [`Outcome::Absent`](super::Outcome::Absent). Only a question may have this action.
+    Watch,
 }
 
 /// How long a key has its value.
@@ -332,6 +337,14 @@ impl<B: AsRef<[u8]>> Change<B> {
         key.into_iter().chain(guards).chain(steps.iter().map(|step| &step.key)).map(AsRef::as_ref)
     }
 
+    /// Whether a store knows this change. Before the switch, the store must answer as a release that cannot decode it.
+    pub(super) fn is_known(&self, is_switched: bool) -> bool {
+        let (_, guards, steps) = self.parts();
+        let is_new = |condition: &Condition<B>| matches!(condition, Condition::AbsentSince(_));
+        (is_switched || !guards.iter().any(|guard| is_new(&guard.condition)))
+            && !steps.iter().any(|step| is_new(&step.condition) || matches!(step.action, Action::Watch))
+    }
+
     pub(super) fn parts(&self) -> (Option<&B>, &[Guard<B>], &[Step<B>]) {
         match self {
             Self::Put { key, .. }
@@ -370,7 +383,7 @@ impl<B> Step<B> {
     /// Whether it changes nothing.
     #[must_use]
     pub fn only_reads(&self) -> bool {
-        matches!(self.action, Action::Get | Action::Look)
+        matches!(self.action, Action::Get | Action::Look | Action::Watch)
     }
 }
 
@@ -379,6 +392,7 @@ impl<B: AsRef<[u8]>> Step<B> {
         let action = match &self.action {
             Action::Get => Action::Get,
             Action::Look => Action::Look,
+            Action::Watch => Action::Watch,
             Action::Put { value, lifetime } => {
                 Action::Put { value: value.as_ref().into(), lifetime: *lifetime }
             }
@@ -405,6 +419,7 @@ impl<B: AsRef<[u8]>> Condition<B> {
             Self::Absent => Condition::Absent,
             Self::Equals(value) => Condition::Equals(value.as_ref().into()),
             Self::UnchangedSince(slot) => Condition::UnchangedSince(*slot),
+            Self::AbsentSince(slot) => Condition::AbsentSince(*slot),
         }
     }
 }

@@ -92,7 +92,8 @@ impl<G> Router<G> {
         Router { groups, directory: Arc::clone(&self.directory), dialect: self.dialect, confined: None }
     }
 
-    /// The same router, for keys in these groups only. A request whose keys turn out to be elsewhere gets [`MOVED`].
+    /// The same router, for keys in these groups only. A request whose keys turn out to be elsewhere gets [`MOVED`]. A question does
+    /// not wait for an overdue key, since it may join those of several callers.
     #[must_use]
     pub fn confined_to(self, groups: BTreeSet<GroupId>) -> Self {
         Self { confined: Some(groups), ..self }
@@ -281,6 +282,7 @@ impl<G: Groups> Router<G> {
                 }
             }
             Reply::Locked { id, since } => self.await_end(group, id, since, waited).await?,
+            Reply::Overdue if self.confined.is_none() => self.rest(PAUSE_MAX, waited).await?,
             _ => return Ok(false),
         }
         Ok(true)

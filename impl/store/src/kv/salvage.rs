@@ -208,8 +208,7 @@ fn holders(
     committed: &BTreeSet<TransactionId>,
     initial_groups: u16,
 ) -> BTreeMap<Partition, Holder> {
-    // A quota shows that no server ran an earlier release any more.
-    let is_earlier_release = groups.values().any(|group| group.store.quota.is_none());
+    let is_earlier_release = groups.values().any(|group| !group.store.is_strict());
     let directory = groups.get(&DIRECTORY).filter(|directory| {
         let is_beyond = |id: &TransactionId| id.coordinator == DIRECTORY && id.slot > directory.end.0;
         is_earlier_release && !committed.iter().any(is_beyond)

@@ -7,6 +7,7 @@
 //! | 2 | once there is cross-group state | format 1, and [`Sharing`] |
 //! | 3 | once a group was closed | format 2, and the retired groups |
 //! | 4 | once there is a quota | format 3, [`Quota`], the last slot applied, [`Holds`], and the groups' members |
+//! | 5 | after the switch | format 4, in which the quota is optional, and [`Tombstones`] |
 
 use std::io::{self, BufRead, ErrorKind, Read, Write};
 
@@ -21,6 +22,7 @@ use super::quota::Quota;
 use super::record::{Metadata, Record};
 use super::records::Records;
 use super::sharing::Sharing;
+use super::tombstones::Tombstones;
 
 /// An impossible count of pairs, so that a release which knows only the plain format sees a corrupt snapshot, not an empty one.
 const VERSIONED: u64 = u64::MAX;
@@ -28,6 +30,7 @@ const FORMAT_ALONE: u8 = 1;
 const FORMAT_SHARED: u8 = 2;
 const FORMAT_RETIRED: u8 = 3;
 const FORMAT_QUOTA: u8 = 4;
+const FORMAT_SWITCHED: u8 = 5;
 
 /// The replicated state of a store, without what can be derived from it.
 pub(super) struct Snapshot {
@@ -40,6 +43,7 @@ pub(super) struct Snapshot {
     /// The last slot applied; none in the formats that lack it.
     pub(super) applied: Option<Slot>,
     pub(super) holds: Holds,
+    pub(super) tombstones: Option<Tombstones>,
 }
 
 impl Snapshot {
@@ -64,14 +68,18 @@ impl Snapshot {
         if format >= Some(FORMAT_RETIRED) {
             to.value(&self.sharing.retired)?;
         }
-        self.quota
-            .iter()
-            .try_for_each(|quota| to.value(&(quota, self.applied, &self.holds, &self.sharing.members)))
+        let strict = (self.applied, &self.holds, &self.sharing.members);
+        match (&self.tombstones, self.quota) {
+            (Some(tombstones), quota) => to.value(&(quota, strict, tombstones)),
+            (None, Some(quota)) => to.value(&(quota, strict)),
+            (None, None) => Ok(()),
+        }
     }
 
     /// None for the plain format.
     fn format(&self) -> Option<u8> {
         match &self.sharing {
+            _ if self.tombstones.is_some() => Some(FORMAT_SWITCHED),
             _ if self.quota.is_some() => Some(FORMAT_QUOTA),
             _ if self.since == Slot::NONE => None,
             sharing if sharing.is_new() => Some(FORMAT_ALONE),
@@ -99,10 +107,11 @@ impl Snapshot {
             quota: None,
             applied: None,
             holds: Holds::default(),
+            tombstones: None,
         };
         match from.number().map_err(no_store)? {
             VERSIONED => match from.byte().map_err(no_store)? {
-                format @ FORMAT_ALONE..=FORMAT_QUOTA => snapshot.read_versioned(&mut from, format, known),
+                format @ FORMAT_ALONE..=FORMAT_SWITCHED => snapshot.read_versioned(&mut from, format, known),
                 format => {
                     let message = format!("a key-value store of a later release, in format {format}");
                     return Err(NotASnapshot(message));
@@ -140,8 +149,11 @@ impl Snapshot {
             self.sharing.retired = take(rest)?;
         }
         if format >= FORMAT_QUOTA {
-            self.quota = Some(take(rest)?);
+            self.quota = if format >= FORMAT_SWITCHED { take(rest)? } else { Some(take(rest)?) };
             (self.applied, self.holds, self.sharing.members) = take(rest)?;
+        }
+        if format >= FORMAT_SWITCHED {
+            self.tombstones = Some(take(rest)?);
         }
         Ok(())
     }

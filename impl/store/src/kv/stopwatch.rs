@@ -1,11 +1,13 @@
 //! A server's own measurement of the time that the store's clock has not counted yet. Not part of the replicated state.
 
-use std::collections::BTreeMap;
+use std::collections::VecDeque;
 
 use spec::{LocalTime, ServerId, Slot, Span};
 
-/// The most arrivals that are remembered. Keys of earlier ones are not charged for the wait until their first tick.
-const ARRIVALS_MAX: usize = 1024;
+/// The slots of so many nanoseconds share one reading of the clock.
+const READING_NANOS: i64 = 1_000_000;
+/// The most readings that are remembered. Earlier slots count from the oldest reading.
+const READINGS_MAX: usize = 4096;
 
 #[derive(Clone, Default, Debug)]
 pub(super) struct Stopwatch {
@@ -17,18 +19,14 @@ pub(super) struct Stopwatch {
     applied: Option<(Slot, LocalTime)>,
     /// This server's latest tick, which may not be in the log yet.
     proposed: Option<Proposed>,
-    /// When this server applied the slots in which keys with lifetimes came from another group.
-    arrivals: BTreeMap<Slot, LocalTime>,
+    /// By when this server had applied a slot, in their order.
+    readings: VecDeque<(Slot, LocalTime)>,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Proposed {
     pub(super) server: ServerId,
     pub(super) measured: LocalTime,
-    /// The tick that it was measured from.
-    pub(super) after: Slot,
-    /// It starts the lifetimes that were set up to this slot.
-    pub(super) seen: Slot,
 }
 
 impl Stopwatch {
@@ -57,17 +55,23 @@ impl Stopwatch {
         }
     }
 
-    /// Notes that keys with lifetimes arrive in the slot that is being applied.
-    pub(super) fn note_arrival(&mut self, slot: Slot) {
-        self.arrivals.extend(self.now.map(|now| (slot, now)));
-        if self.arrivals.len() > ARRIVALS_MAX {
-            self.arrivals.pop_first();
+    /// Notes that a slot is applied by now, which may have set lifetimes.
+    pub(super) fn note_slot(&mut self, slot: Slot) {
+        let Some(now) = self.now else { return };
+        match self.readings.back_mut() {
+            Some((last, _)) if *last >= slot => {}
+            Some(reading) if reading.1.0 / READING_NANOS == now.0 / READING_NANOS => *reading = (slot, now),
+            _ => self.readings.push_back((slot, now)),
+        }
+        if self.readings.len() > READINGS_MAX {
+            self.readings.pop_front();
         }
     }
 
-    /// The slots of arrivals, each with the nanoseconds from then until `now`.
-    pub(super) fn ages(&self, now: LocalTime) -> impl Iterator<Item = (Slot, u64)> {
-        self.arrivals.iter().map(move |(&slot, &then)| (slot, nanos(now - then)))
+    /// At least so many nanoseconds lie between a slot and `now`.
+    pub(super) fn age(&self, slot: Slot, now: LocalTime) -> u64 {
+        let reading = self.readings.get(self.readings.partition_point(|&(last, _)| last < slot));
+        reading.map_or(0, |&(_, then)| nanos(now - then))
     }
 
     /// Nanoseconds that have passed since the last tick, which is `tick`. The next tick of this server counts no more for the time
@@ -77,10 +81,9 @@ impl Stopwatch {
         self.since(known.map(|(_, time)| time).min())
     }
 
-    /// The same for a lifetime that was set in `slot`, and that no tick has started yet.
-    pub(super) fn since_set(&self, slot: Slot, tick: Slot) -> u64 {
-        let starting = self.proposed.filter(|proposed| proposed.after == tick && slot <= proposed.seen);
-        self.since(self.arrivals.get(&slot).copied().or(starting.map(|proposed| proposed.measured)))
+    /// Nanoseconds that have passed since a lifetime was set in `slot`.
+    pub(super) fn since_set(&self, slot: Slot) -> u64 {
+        self.now.map_or(0, |now| self.age(slot, now))
     }
 
     fn since(&self, then: Option<LocalTime>) -> u64 {

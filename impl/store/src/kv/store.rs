@@ -23,6 +23,7 @@ use super::records::Records;
 use super::request::{Action, Change, Condition, Guard, Key, Lifetime, STEPS_MAX, Step, Tick};
 use super::sharing::Sharing;
 use super::stopwatch::Stopwatch;
+use super::tombstones::Tombstones;
 use super::views::Views;
 use super::{Entry, Outcome, Reply};
 
@@ -53,6 +54,10 @@ pub struct Store {
     /// This group's part of the quota.
     pub(super) share: Option<u64>,
     pub(super) roll_call: RollCall,
+    /// None before the [switch](spec::internal::switch).
+    pub(super) tombstones: Option<Tombstones>,
+    /// True only within [`Self::commit`].
+    is_committing: bool,
     pub(super) holds: Holds,
     pub(super) recency: Recency,
     pub(super) views: Views,
@@ -82,6 +87,9 @@ impl Store {
         change: &Change<B>,
         suffix: &[u8],
     ) -> Result<Reply, OverQuota> {
+        if !change.is_known(self.tombstones.is_some()) {
+            return Ok(Reply::Malformed);
+        }
         if !matches!(change, Change::Prepare(_))
             && let Some(refused) = self.sharing.denial(change.named(), true)
         {
@@ -171,9 +179,23 @@ impl Store {
         }
     }
 
-    /// Whether results may differ from those of releases without quotas. A quota shows that no server runs one of those.
+    /// Applies the switch, of which there may be several.
+    fn switch(&mut self, slot: Slot) {
+        if self.tombstones.is_none() {
+            let mut tombstones = Tombstones::default();
+            // A new store keeps the floor at 0, so that its very first watch can succeed.
+            if self.since > Slot::NONE || self.records.len() > 0 {
+                tombstones.raise_floor(self.sharing.revision(slot));
+            }
+            self.tombstones = Some(tombstones);
+            self.note_transaction(slot);
+            self.note_overdue();
+        }
+    }
+
+    /// Whether results may differ from those of releases without quotas. A quota or the switch shows that no server runs one of those.
     pub(super) fn is_strict(&self) -> bool {
-        self.quota.is_some()
+        (self.quota.is_some() || self.tombstones.is_some()) && !self.is_committing
     }
 
     /// Gives every key at least this revision.
@@ -191,7 +213,7 @@ impl Store {
     /// Whether a condition in `slot` names a revision that this store has not reached, so that it must be another store's.
     pub(super) fn is_foreign<B>(&self, slot: Slot, condition: &Condition<B>) -> bool {
         self.is_strict()
-            && matches!(condition, Condition::UnchangedSince(it) if *it >= self.sharing.revision(slot))
+            && matches!(condition, Condition::UnchangedSince(it) | Condition::AbsentSince(it) if *it >= self.sharing.revision(slot))
     }
 
     /// Whether a key is gone for clients, and only waits for a tick to remove it.
@@ -200,7 +222,7 @@ impl Store {
     }
 
     /// A key's record, as clients see it.
-    fn record(&self, key: &[u8]) -> Option<&Record> {
+    pub(super) fn record(&self, key: &[u8]) -> Option<&Record> {
         self.records.get(key).filter(|record| !self.is_expired(record))
     }
 
@@ -237,6 +259,13 @@ impl Store {
     }
 
     pub(super) fn remove(&mut self, key: &[u8]) -> Option<Record> {
+        let record = self.remove_without_tombstone(key)?;
+        let revision = self.revision(&record);
+        self.tombstones.iter_mut().for_each(|tombstones| tombstones.add(key, revision));
+        Some(record)
+    }
+
+    fn remove_without_tombstone(&mut self, key: &[u8]) -> Option<Record> {
         let record = self.records.remove(key)?;
         if let Some(end) = record.end() {
             self.lifetimes.remove(key, end);
@@ -267,7 +296,7 @@ impl Store {
         for (key, record) in undo {
             match record {
                 Some(record) => self.insert(&record),
-                None => _ = self.remove(key),
+                None => _ = self.remove_without_tombstone(key),
             }
         }
     }
@@ -353,9 +382,9 @@ impl Store {
 
     /// Runs steps that were tried out. They must have the outcomes that their client was told, also if a key has expired since.
     pub(super) fn commit(&mut self, slot: Slot, steps: &[Step]) {
-        let quota = self.quota.take(); // So the store is not strict meanwhile.
+        self.is_committing = true; // So the store is not strict meanwhile.
         steps.iter().enumerate().for_each(|(place, step)| _ = self.carry_out_noted(slot, place, step));
-        self.quota = quota;
+        self.is_committing = false;
     }
 
     fn holds<B: AsRef<[u8]>>(&self, slot: Slot, key: &B, condition: &Condition<B>) -> bool {
@@ -365,7 +394,13 @@ impl Store {
             Condition::Exists => record().is_some(),
             Condition::Absent => record().is_none(),
             Condition::Equals(value) => record().is_some_and(|record| record.value() == value.as_ref()),
-            Condition::UnchangedSince(_) if self.is_foreign(slot, condition) => false,
+            _ if self.is_foreign(slot, condition) => false,
+            Condition::AbsentSince(since) => {
+                // A key that has expired may still have its record.
+                let stored = self.records.get(key.as_ref());
+                stored.is_none_or(|record| self.is_expired(record) && self.revision(record) <= *since)
+                    && self.tombstones.as_ref().is_some_and(|it| !it.may_have_set(key.as_ref(), *since))
+            }
             Condition::UnchangedSince(since) => {
                 record().is_some_and(|record| self.revision(record) <= *since)
             }
@@ -375,7 +410,7 @@ impl Store {
     fn carry_out<B: AsRef<[u8]>>(&mut self, slot: Slot, step: &Step<B>) -> Outcome {
         let (key, revision) = (step.key.as_ref(), self.sharing.revision(slot));
         match &step.action {
-            Action::Get | Action::Look => self.read(slot, step),
+            Action::Get | Action::Look | Action::Watch => self.read(slot, step),
             _ if !self.holds(slot, &step.key, &step.condition) => Outcome::Unmet,
             Action::Put { value, lifetime } => {
                 self.put(slot, key, value.as_ref(), *lifetime);
@@ -420,9 +455,11 @@ impl Store {
         if !self.holds(slot, &step.key, &step.condition) {
             return Outcome::Unmet;
         }
-        self.record(step.key.as_ref()).map_or(Outcome::NotFound, |record| {
-            Outcome::Found(self.entry(record, matches!(step.action, Action::Get)))
-        })
+        match (self.record(step.key.as_ref()), &step.action) {
+            (Some(record), action) => Outcome::Found(self.entry(record, matches!(action, Action::Get))),
+            (None, Action::Watch) => Outcome::Absent(self.current_revision()),
+            (None, _) => Outcome::NotFound,
+        }
     }
 
     pub(super) fn entry(&self, record: &Record, with_value: bool) -> Entry {

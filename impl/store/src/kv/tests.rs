@@ -1,6 +1,7 @@
 use std::collections::BTreeMap;
 
 use leasehold_engine::clock::{NANOS_PER_MILLI, millis};
+use leasehold_engine::internal::switch_of_store;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_transport::MESSAGE_BYTES_MAX;
@@ -10,7 +11,16 @@ use spec::{LocalTime, ServerId, Slot, Span};
 use super::*;
 
 mod limits;
+mod overdue;
 mod snapshots;
+mod watches;
+
+/// The store of a new cluster, whose switch is in slot 1.
+fn switched() -> Store {
+    let mut store = Store::default();
+    store.apply(Slot(1), &switch_of_store().0);
+    store
+}
 
 fn apply(store: &mut Store, slot: u64, change: &Change) -> Reply {
     Reply::decode(&store.apply(Slot(slot), &change.encode())).unwrap()

@@ -60,7 +60,7 @@ impl Store {
             Err(Denial::Over) => return Ok(Reply::Decided(Some(false))),
         };
         if !asked.moves.is_empty() && self.is_strict() && steps.iter().any(|step| lifetime(step).is_some()) {
-            self.stopwatch.note_arrival(slot);
+            self.stopwatch.note_slot(slot);
         }
         let tried = match asked.moves.is_empty() {
             true => self.try_out(slot, &guards, &steps, dialect),
@@ -107,6 +107,10 @@ impl Store {
                 if !part.moves.is_empty() && self.is_strict() {
                     self.backdate(arrival, &steps);
                 }
+            }
+            if part.moves.values().any(|way| way.to == self.sharing.shard.group()) {
+                let revision = self.sharing.revision(slot);
+                self.tombstones.iter_mut().for_each(|tombstones| tombstones.raise_floor(revision));
             }
         }
         self.note_overdue();

@@ -166,14 +166,14 @@ fn read_stale(client: &Client, key: &[u8], from: Option<&Address>) -> Result<(Ve
     loop {
         let guide = match ask(&group, &question)? {
             Some((Reply::Outcomes(found), stale)) => return Ok((found, stale)),
-            Some((Reply::Locked { .. } | Reply::Elsewhere { .. }, _)) => group,
+            Some((Reply::Locked { .. } | Reply::Elsewhere { .. } | Reply::Overdue, _)) => group,
             Some((other, _)) => return Err(refused(&other)),
             None => client.in_group(DIRECTORY),
         };
         if begun.elapsed() >= client.timeout() {
             return Err(Failure::new(
                 Exit::OutcomeUnknown,
-                "the key is locked or moving, as far as this server knows: read it without --stale, or --from another",
+                "the key is locked, moving or about to expire, as far as this server knows: read it without --stale, or --from another",
             ));
         }
         let owner = match ask(&guide, &Question::Directory)? {

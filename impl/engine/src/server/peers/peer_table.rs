@@ -2,7 +2,7 @@
 //!
 //! Servers exchange settings at first contact, and ignore a peer until its settings are known to match: neither its votes nor its
 //! promises count, and it is promised nothing. If one server differs, the others continue without it; an alarm on each side names
-//! the difference.
+//! the difference. So it is with a peer that runs another kind of state machine, or an earlier release after the switch.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -12,6 +12,7 @@ use litemap::LiteMap;
 use spec::internal::MessageBatch;
 use spec::internal::fencing::{Expectation, Fence, LogReport};
 use spec::internal::lineage::Lineage;
+use spec::internal::switch::{self, Facts, Stage};
 use spec::{Incarnation, LocalTime, Message, ServerId, ServerSet, Slot, Span};
 
 use super::clocks::{Finding, PeerClock};
@@ -33,6 +34,8 @@ struct Peer {
     fence: Fence,
     /// Whether its settings match this server's.
     settings: Agreement,
+    /// Its kind of state machine, which an earlier release does not tell.
+    kind: Option<u8>,
     /// Its clock rate relative to this server's.
     clock: PeerClock,
     /// Its status and link quality, from its heartbeats.
@@ -65,6 +68,9 @@ pub(crate) struct Peers {
     pub(crate) own: OwnStart,
     /// This server's settings; none as long as it has no group.
     settings: Option<Settings>,
+    /// This server's kind of state machine, and the furthest stage of its groups.
+    pub(crate) kind: u8,
+    pub(crate) stage: Stage,
     /// Whether the settings have been sent to the peers.
     introduced: bool,
     /// None if heartbeats are off.
@@ -86,6 +92,8 @@ impl Peers {
             others,
             own,
             settings: None,
+            kind: 0,
+            stage: Stage::Unused,
             introduced: false,
             heartbeats: None,
             lineage: Lineage::new(lineage.flatten()),
@@ -145,7 +153,7 @@ impl Peers {
     ) -> bool {
         let Some(peer) = self.peers.get_mut(usize::from(from.0)) else { return false };
         if peer.fence.is_new(generation) {
-            peer.settings = Agreement::Unknown; // It may have been reconfigured.
+            (peer.settings, peer.kind) = (Agreement::Unknown, None); // It may have been reconfigured.
         }
         match peer.fence.hear(generation, now) {
             Ok(()) => true,
@@ -192,6 +200,7 @@ impl Peers {
             endpoint.tell_lineage(to, claim);
         }
         if let Some(peer) = self.get(to) {
+            endpoint.send_added(to, GROUP, &AddedMessage::Kind(self.kind));
             endpoint.send_added(to, GROUP, &AddedMessage::LogReport(peer.fence.report(self.own.log())));
         }
     }
@@ -293,16 +302,42 @@ impl Peers {
         }
     }
 
-    /// Whether a peer has the same settings. If they are unknown, requests them; the peer will retransmit its message.
-    pub(crate) fn agrees(&self, peer: ServerId, endpoint: &mut Endpoint<impl Network>) -> bool {
-        let known = self.get(peer).map(|peer| peer.settings);
-        if known == Some(Agreement::Unknown) {
-            self.ask(peer, endpoint);
+    /// Whether a peer has the same settings, and a program that fits. If the settings are unknown, requests them; the peer will
+    /// retransmit its message.
+    pub(crate) fn agrees(&self, server: ServerId, endpoint: &mut Endpoint<impl Network>) -> bool {
+        let Some(peer) = self.get(server) else { return false };
+        if peer.settings == Agreement::Unknown {
+            self.ask(server, endpoint);
         }
-        known == Some(Agreement::Same)
+        peer.settings == Agreement::Same
+            && peer.kind.is_none_or(|kind| kind == self.kind)
+            && switch::listens(self.stage, peer.kind.is_some())
     }
 
-    /// Handles a peer's settings. Returns an alarm if they are newly found to differ.
+    /// Handles a peer's kind of state machine. Returns an alarm if that is newly found to differ.
+    pub(crate) fn on_kind(&mut self, from: ServerId, kind: u8) -> Option<String> {
+        let before = self.get_mut(from)?.kind.replace(kind);
+        (kind != self.kind && before != Some(kind)).then(|| {
+            format!(
+                "server {from} runs another kind of state machine than this server, as their files `machine` show. Its messages are \
+                 ignored. Stop whichever runs the wrong program, and start the right one"
+            )
+        })
+    }
+
+    pub(crate) fn facts_of_switch(&self, has_log: bool) -> Facts {
+        let those =
+            |are: fn(&Peer) -> bool| self.others().filter(|(_, peer)| are(peer)).map(|(id, _)| id).collect();
+        Facts {
+            furthest: self.stage,
+            has_log,
+            peers: self.others,
+            heard: those(|peer| peer.settings == Agreement::Same),
+            upgraded: those(|peer| peer.kind.is_some()),
+        }
+    }
+
+    /// Handles a peer's settings. Returns an alarm if the peer is newly ignored.
     pub(crate) fn on_settings(
         &mut self,
         from: ServerId,
@@ -317,7 +352,16 @@ impl Peers {
             self.tell_settings(from, false, endpoint);
             endpoint.tell(from, &PeerMessage::LogExtent(self.own.log().extent));
         }
-        (known == Agreement::Other && before != known).then(|| ours.complaint(from, theirs))
+        match known {
+            _ if known == before => None,
+            Agreement::Other => Some(ours.complaint(from, theirs)),
+            _ => (!switch::listens(self.stage, self.get(from)?.kind.is_some())).then(|| {
+                format!(
+                    "server {from} runs a release before 0.2.0, which cannot follow this cluster's log any more. Its messages are \
+                     ignored. Upgrade that server"
+                )
+            }),
+        }
     }
 
     /// Tracks a follower's progress from its responses to the leader.

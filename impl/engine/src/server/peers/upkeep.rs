@@ -4,8 +4,9 @@
 use std::net::SocketAddr;
 
 use leasehold_transport::Network;
+use spec::internal::switch::Stage;
 use spec::internal::timeouts;
-use spec::{Command, Input, LocalTime, ServerId, ServerSet};
+use spec::{Command, Input, LocalTime, ServerId, ServerSet, Slot};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use crate::clock::Clock;
@@ -227,6 +228,18 @@ pub(crate) fn seek_lineage(core: &mut Core<impl Clock, impl Storage, impl Networ
         let (id, nonce) = (first.id, core.io.rng().next_u64());
         core.submit(id, Command::Open { nonce });
     }
+}
+
+/// Tells the handler of the switch what this server knows, and has each group act on that.
+pub(crate) fn tend_switch(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+    let stages = || core.groups.hosted().map(|group| group.host.stage());
+    core.peers.stage = stages().fold(core.peers.stage, Stage::max);
+    if stages().all(|stage| stage == Stage::Switched) {
+        return;
+    }
+    let has_log = core.groups.hosted().any(|group| group.replica.history().committed() > Slot::NONE);
+    let facts = core.peers.facts_of_switch(has_log);
+    core.groups.hosted_mut().for_each(|group| group.host.tend_switch(&facts, &group.replica));
 }
 
 /// Stores the cluster's lineage once it is known. Fails if this server turns out to be of another cluster.

@@ -193,8 +193,8 @@ impl Batches {
                     let _ = done.send(Ok(Reply::Outcomes(own)));
                 }
             }
-            // A key is locked, or has moved. Nothing was applied, here and in the next two cases.
-            Err(NodeError::Busy) | Ok(MOVED) => {
+            // A key is locked or overdue, or has moved. Nothing was applied, here and in the next two cases.
+            Err(NodeError::Busy) | Ok(MOVED | Reply::Overdue) => {
                 for waiting in batch {
                     match waiting.on_conflict {
                         OnConflict::Wait | OnConflict::Stay => self.send_alone(waiting, route, None),
@@ -238,7 +238,8 @@ impl Batches {
             if let Ok(answer) =
                 timeout(UPDATE_TIMEOUT + store.reach().extra_wait(), send(&store, request)).await
             {
-                let _ = done.send(answer.map(|reply| if reply == MOVED { Reply::TooMuch } else { reply }));
+                let must_split = matches!(answer, Ok(MOVED | Reply::Overdue));
+                let _ = done.send(if must_split { Ok(Reply::TooMuch) } else { answer });
             }
         });
     }

@@ -17,7 +17,7 @@ pub(super) type Answer = Result<Reply, String>;
 pub(super) enum OnConflict {
     /// It must be atomic: it waits for locks, and follows its keys.
     Wait,
-    /// It joins commands for one group: it waits for locks, and is split if its keys have moved.
+    /// It joins commands for one group: it waits for locks, and is split if a key has moved or is overdue.
     Stay,
     /// It joins commands for several groups, and is split either way.
     Split,

@@ -83,8 +83,8 @@ enum Waiting {
 enum UnderWay {
     Job(Box<dyn Job>),
     Scatter(Scatter),
-    /// The read of these keys' revisions.
-    Watch(Arguments),
+    /// The read of these keys' revisions, by this action.
+    Watch(Arguments, Action),
 }
 
 impl Session {
@@ -175,8 +175,8 @@ impl Session {
                 Need::Store(request, on_conflict)
             }
             Some(UnderWay::Scatter(scatter)) => Need::Each(scatter.requests()),
-            Some(UnderWay::Watch(keys)) => {
-                let looks = keys.iter().map(|key| Step::new(key.clone(), Action::Look)).collect();
+            Some(UnderWay::Watch(keys, action)) => {
+                let looks = keys.iter().map(|key| Step::new(key.clone(), action.clone())).collect();
                 Need::Store(request(Vec::new(), looks), OnConflict::Wait)
             }
             None => {
@@ -195,11 +195,15 @@ impl Session {
                     self.under_way = Some(UnderWay::Job(job));
                 }
             }
-            (Some(UnderWay::Watch(keys)), Ok(Reply::Outcomes(outcomes))) => {
+            (Some(UnderWay::Watch(keys, _)), Ok(Reply::Outcomes(outcomes))) => {
                 self.watched.extend(keys.into_iter().zip(&outcomes).map(|(key, read)| unchanged(key, read)));
                 self.reply(ok(), out);
             }
-            (Some(UnderWay::Watch(_)), other) => {
+            // The leader has yet to be upgraded.
+            (Some(UnderWay::Watch(keys, Action::Watch)), Ok(Reply::Malformed)) => {
+                self.under_way = Some(UnderWay::Watch(keys, Action::Look));
+            }
+            (Some(UnderWay::Watch(..)), other) => {
                 self.misses_watch = true;
                 self.reply(error(&refusal(other)), out);
             }
@@ -329,7 +333,7 @@ impl Session {
             (Command::Discard, None) => error("ERR DISCARD without MULTI"),
             (Command::Watch(keys), None) => {
                 if self.watched_bytes(&keys) <= MESSAGE_BYTES_MAX {
-                    self.under_way = Some(UnderWay::Watch(keys));
+                    self.under_way = Some(UnderWay::Watch(keys, Action::Watch));
                     return Need::Nothing;
                 }
                 self.misses_watch = true;

@@ -79,6 +79,7 @@ impl Multi {
 pub(super) fn unchanged(key: Vec<u8>, read: &Outcome) -> Guard {
     let condition = match read {
         Outcome::Found(entry) => Condition::UnchangedSince(entry.revision),
+        &Outcome::Absent(revision) => Condition::AbsentSince(revision),
         _ => Condition::Absent,
     };
     Guard { key, condition }
@@ -157,6 +158,12 @@ impl Transaction {
         decision
     }
 
+    /// Guards the absent keys as the last release does. Returns whether there were any.
+    fn weaken_watches(&mut self) -> bool {
+        let absent = self.watched.iter_mut().filter(|it| matches!(it.condition, Condition::AbsentSince(_)));
+        absent.map(|guard| guard.condition = Condition::Absent).count() > 0
+    }
+
     fn reply(
         &mut self,
         skipped: &BTreeSet<usize>,
@@ -190,7 +197,8 @@ impl Job for Transaction {
     }
 
     fn answer(&mut self, answer: Answer, client: &mut Client, out: &mut Vec<u8>) -> Progress {
-        let is_watched = |guard: u32| usize::try_from(guard).is_ok_and(|guard| guard < self.watched.len());
+        let watches = self.watched.len();
+        let is_watched = |guard: u32| usize::try_from(guard).is_ok_and(|guard| guard < watches);
         let reply = match (self.decision.take(), answer) {
             (None, Ok(Reply::Outcomes(outcomes))) => {
                 let decision = self.decide(outcomes);
@@ -215,6 +223,11 @@ impl Job for Transaction {
                     return Progress::Unfinished;
                 }
                 error("TRYAGAIN other clients keep changing the key. Nothing was changed")
+            }
+            // Some server has yet to be upgraded.
+            (decision, Ok(Reply::Malformed)) if self.weaken_watches() => {
+                self.decision = decision;
+                return Progress::Unfinished;
             }
             (_, other) => error(&refusal(other)),
         };

@@ -39,7 +39,7 @@ impl<G: Groups> Router<G> {
     pub async fn set_quota(&self, bytes: u64) -> Result<bool, G::Error> {
         let mut waited = Duration::ZERO;
         let quota = loop {
-            // A new cluster needs a moment for its roll call.
+            // The switch may be about to follow an upgrade.
             let (_, reply) = self.propose(DIRECTORY, Control::Set(bytes).encode()).await?;
             if reply != Reply::Malformed {
                 break self

@@ -9,7 +9,7 @@ use spec::shard::GroupId;
 
 use super::reads::{Collected, Moment, Unsteady};
 use super::scan::Scan;
-use super::{Groups, PAUSE, REMOVED, Router, decode};
+use super::{Groups, PAUSE, PAUSE_MAX, REMOVED, Router, decode};
 use crate::kv::control::Inquiry;
 use crate::kv::observation::{Reading, Subject};
 use crate::kv::{Entry, Reply};
@@ -188,6 +188,7 @@ impl<G: Groups> Router<G> {
                     }
                 }
                 Collected::Refused(_, Reply::Malformed) => return Ok(Err(Unsteady::Unsupported)),
+                Collected::Refused(_, Reply::Overdue) => self.rest(PAUSE_MAX, &mut waited).await?,
                 Collected::Refused(..) => return Err(G::unexpected()),
                 Collected::Busy => return Ok(Err(Unsteady::Busy)),
             }

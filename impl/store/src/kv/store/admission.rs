@@ -24,8 +24,8 @@ impl Store {
                 }
                 return Reply::Malformed;
             }
-            (Control::Set(_), None) => return Reply::Malformed,
-            (Control::Begin(bytes), None) | (Control::Set(bytes), Some(_)) => Quota { bytes, version: slot },
+            (Control::Set(_), _) if !self.is_strict() => return Reply::Malformed,
+            (Control::Begin(bytes), None) | (Control::Set(bytes), _) => Quota { bytes, version: slot },
             (Control::Adopt(new), Some(old)) if new.version <= old.version => old,
             (Control::Adopt(quota), _) | (Control::Begin(_), Some(quota)) => quota,
         };
@@ -84,7 +84,7 @@ fn growth_max<B: AsRef<[u8]>>(change: &Change<B>) -> u64 {
     let pair =
         |key: &B, value: usize| (2 * key.as_ref().len() + value) as u64 + RECORD_OVERHEAD + EXPIRY_OVERHEAD;
     let of_step = |step: &Step<B>| match &step.action {
-        Action::Get | Action::Look | Action::Delete => 0,
+        Action::Get | Action::Look | Action::Watch | Action::Delete => 0,
         Action::Put { value, .. } | Action::Append(value) => pair(&step.key, value.as_ref().len()),
         Action::Add(_) | Action::Live(_) => pair(&step.key, NUMBER_BYTES_MAX),
     };

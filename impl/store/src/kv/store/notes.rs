@@ -142,6 +142,9 @@ impl Store {
             if more {
                 break;
             }
+            if self.is_overdue(record) && !self.sharing.is_locked(record.key()) {
+                return Answer::Overdue;
+            }
             let entry = Entry { lives_ms: self.lives(record), ..self.entry(record, true) };
             entries.push((Key(record.key().to_vec()), entry));
         }

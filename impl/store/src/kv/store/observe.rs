@@ -20,7 +20,7 @@ impl Store {
             Subject::Count => self.undecided(&[], false),
             Subject::List { prefix, values } => self.undecided(prefix, *values),
         };
-        if let Some(denial) = denial {
+        if let Some(denial) = denial.or_else(|| self.is_about_overdue(subject).then_some(Reply::Overdue)) {
             return denial;
         }
         if since.is_some_and(|since| self.last_change(subject) <= since) {
@@ -40,6 +40,14 @@ impl Store {
             }
         };
         Reply::Found(encode(&Observation::New(Reading { slot, stamp, outcomes, keys, partitions })))
+    }
+
+    fn is_about_overdue(&self, subject: &Subject) -> bool {
+        match subject {
+            Subject::Steps(steps) => self.reads_overdue(steps),
+            Subject::Count => self.has_overdue_with(&[]),
+            Subject::List { prefix, .. } => self.has_overdue_with(prefix),
+        }
     }
 
     /// An upper bound on the revision at which a subject last changed.
@@ -64,7 +72,7 @@ impl Store {
         let concerns = |step: &Step| {
             step.key.starts_with(prefix)
                 && match step.action {
-                    Action::Get | Action::Look => false,
+                    Action::Get | Action::Look | Action::Watch => false,
                     Action::Put { lifetime: Lifetime::Millis(0), .. } | Action::Live(Lifetime::Millis(0)) => {
                         true
                     }

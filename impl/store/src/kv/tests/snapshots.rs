@@ -21,6 +21,7 @@ fn in_every_format() -> Vec<Store> {
         ],
         vec![Change::steps(vec![set("c", "3", Lifetime::Millis(0))]).encode()],
         vec![Control::Begin(1000).encode()],
+        vec![switch_of_store().0.to_vec()],
     ];
     let (mut store, mut slots, mut stores) = (Store::default(), 1.., Vec::new());
     for updates in updates {
@@ -54,6 +55,7 @@ fn each_format_has_its_bytes() {
         versioned(2, &[&[2], records, sharing]),
         versioned(3, &[&[3], records, pending, sharing, retired]),
         versioned(4, &[&[3], records, pending, sharing, retired, &[0xE8, 7, 7], &[1, 7, 0, 0]]),
+        versioned(5, &[&[3], records, pending, sharing, retired, &[1, 0xE8, 7, 7], &[1, 8, 0, 0], &[12, 0]]),
     ];
     assert_eq!(in_every_format().iter().map(|store| store.snapshot().unwrap()).collect::<Vec<_>>(), expected);
 }

@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use leasehold_engine::clock::NANOS_PER_MILLI;
 use leasehold_engine::state_machine::StateMachine;
-use leasehold_store::kv::control::{Inquiry, Report};
 use leasehold_store::kv::{
     Action, Change, Condition, Guard, Lifetime, Outcome, Prepare, Question, Reply, Step, Store,
 };
@@ -61,10 +60,6 @@ pub(crate) struct Reference {
     transactions: BTreeMap<TransactionId, Transaction>,
     /// By the writes' tags.
     pub(crate) fates: BTreeMap<Vec<u8>, Fate>,
-    /// The groups that must answer a plain put with its revision: they have the quota, or were founded when the store had one.
-    with_quota: BTreeSet<GroupId>,
-    /// The plain puts in other groups. Like earlier releases, those answer with the slot (`docs/limits.md`).
-    pub(crate) without_revision: BTreeSet<Version>,
     /// For each key with a lifetime, the earliest time at which it may expire.
     lives_until: BTreeMap<Key, i64>,
     /// The freezes that have not ended. Each is coordinated by the group that it freezes.
@@ -81,13 +76,11 @@ pub(crate) fn tag_step(key: &[u8], tag: Vec<u8>) -> Step {
 
 impl Reference {
     pub(crate) fn new(keys: &[Key], are_clocks_right: bool) -> Self {
-        let (transactions, fates, with_quota, without_revision, lives_until) = Default::default();
+        let (transactions, fates, lives_until) = Default::default();
         Self {
             history: History::new(keys),
             transactions,
             fates,
-            with_quota,
-            without_revision,
             lives_until,
             freezes: BTreeSet::new(),
             are_clocks_right,
@@ -110,14 +103,7 @@ impl Reference {
     pub(crate) fn follow(&mut self, update: &Update<'_>) -> Result<Option<Mover>, String> {
         let mut mover = None;
         let mut touched = match (&update.change, &update.reply) {
-            (Change::Found { group, .. }, Reply::Decided(Some(true))) if self.has_quota(update) => {
-                self.with_quota.insert(*group);
-                Vec::new()
-            }
             (Change::Put { key, value }, Reply::Created | Reply::Replaced) => {
-                if !self.has_quota(update) {
-                    self.without_revision.insert(self.history.version() + 1);
-                }
                 let put =
                     Step::new(key.clone(), Action::Put { value: value.clone(), lifetime: Lifetime::Endless });
                 self.commit_in_one_group(update, &[], &[put, tag_step(key, value.clone())])?
@@ -166,18 +152,6 @@ impl Reference {
             self.compare(update.store, update.now, key, expiry)?;
         }
         Ok(mover)
-    }
-
-    /// Follows an update that writes no key. A group's first quota hides the keys whose time is up.
-    pub(crate) fn follow_control(&mut self, store: &Store, now: i64) -> Result<(), String> {
-        let keys: Vec<_> = self.expiring().cloned().collect();
-        keys.iter().try_for_each(|key| self.compare(store, now, key, Expiry::Lingers))
-    }
-
-    fn has_quota(&mut self, Update { group, store, .. }: &Update<'_>) -> bool {
-        let report = || Report::of(&Reply::decode(&store.query(&Inquiry::Report.encode())).ok()?);
-        self.with_quota.contains(group)
-            || (report().is_some_and(|it| it.quota.is_some()) && self.with_quota.insert(*group))
     }
 
     fn commit_in_one_group(
@@ -302,7 +276,7 @@ impl Reference {
         match condition {
             Condition::Always => true,
             Condition::Exists => value.is_some(),
-            Condition::Absent => value.is_none(),
+            Condition::Absent | Condition::AbsentSince(_) => value.is_none(),
             Condition::Equals(expected) => value == Some(expected),
             Condition::UnchangedSince(since) => {
                 value.is_some() && self.history.first_revision(key).is_none_or(|revision| revision <= *since)

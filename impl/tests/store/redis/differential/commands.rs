@@ -117,13 +117,11 @@ pub(super) struct Generator {
     rng: Rng,
     has_ifeq: bool,
     lifetimes: u64,
-    /// Counts the keys that are never deleted.
-    lasting: u64,
 }
 
 impl Generator {
     pub(super) fn new(seed: u64, has_ifeq: bool) -> Self {
-        Self { rng: Rng::seeded(seed), has_ifeq, lifetimes: 0, lasting: 0 }
+        Self { rng: Rng::seeded(seed), has_ifeq, lifetimes: 0 }
     }
 
     pub(super) fn below(&mut self, limit: usize) -> usize {
@@ -155,7 +153,7 @@ impl Generator {
             let templates = match self.below(100) {
                 0 => &["RESET"],
                 1..6 => {
-                    commands.extend(self.watch());
+                    commands.push(vec![b"WATCH".to_vec(), self.pick(KEYS).to_vec()]);
                     continue;
                 }
                 6..16 if !*is_in_multi => NOT_IN_MULTI,
@@ -188,21 +186,6 @@ impl Generator {
             }
         }
         commands
-    }
-
-    /// Watches a key that exists, or one that may be created but is never deleted.
-    fn watch(&mut self) -> Vec<Words> {
-        let command = |words: &[&[u8]]| words.iter().map(|word| word.to_vec()).collect();
-        if self.rng.percent(70) {
-            let key = self.pick(KEYS);
-            return vec![command(&[b"SETNX", key, b"1"]), command(&[b"WATCH", key])];
-        }
-        let key = format!("lasting:{}", self.lasting);
-        if self.rng.percent(70) {
-            return vec![command(&[b"WATCH", key.as_bytes()])];
-        }
-        self.lasting += 1;
-        vec![command(&[b"SET", key.as_bytes(), b"1"])]
     }
 
     fn expand(&mut self, template: &str, is_odd: bool) -> Words {

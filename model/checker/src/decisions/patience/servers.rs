@@ -347,7 +347,8 @@ impl Servers {
         if let (Some((home, Fault::Slow | Fault::Thin)), Role::Leading(_)) = (self.fault, replica.role())
             && home != me
             && !self.setting.is_congested
-            && (timeouts::may_rebalance(replica, home, &self.facts(me, 0).links, self.slow) || !self.reported.slow_homes)
+            && (timeouts::may_rebalance(replica, home, &self.facts(me, 0).links, self.slow)
+                || !self.reported.slow_homes)
         {
             self.hand_over(me, home);
         }

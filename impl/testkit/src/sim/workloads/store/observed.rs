@@ -28,10 +28,7 @@ impl Observed {
             return;
         }
         context.applied.borrow_mut().insert(*group, slot);
-        let (Some(change), Ok(reply)) = (Change::decode(update), Reply::decode(result)) else {
-            let followed = context.reference.borrow_mut().follow_control(store, context.now.get());
-            return context.check(format_args!("slot {slot} of group {group}"), followed);
-        };
+        let (Some(change), Ok(reply)) = (Change::decode(update), Reply::decode(result)) else { return };
         let regroups = matches!(change, Change::Found { .. } | Change::Close(_) | Change::Remove { .. });
         let update = Update { group: *group, slot, change, reply, store, now: context.now.get() };
         match context.reference.borrow_mut().follow(&update) {

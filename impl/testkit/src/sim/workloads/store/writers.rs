@@ -162,7 +162,7 @@ fn acknowledge(
         }
     }
     // A change across groups has no one revision.
-    let is_told = revision != Slot::NONE && !reference.without_revision.contains(&version);
+    let is_told = revision != Slot::NONE;
     let keys = if is_told { reference.history.keys_of(version).to_vec() } else { Vec::new() };
     keys.iter().try_for_each(|key| reference.history.note_revision(key, version, revision))
 }

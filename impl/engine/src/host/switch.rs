@@ -1,0 +1,97 @@
+//! A group's [switch](spec::internal::switch): its entry in the log, and how far the log has come.
+
+use spec::internal::switch::Stage;
+use spec::{Command, LocalTime, Outcome, RequestId};
+use tokio::sync::oneshot::{self, error::TryRecvError};
+
+use super::chain::{Provenance, marked_version, marker};
+use super::local_proposals::LocalProposals;
+use super::{Applied, NodeError};
+use crate::payload::Payload;
+use crate::storage::snapshot::Content;
+
+/// The switch is a marker with one of these versions, so a server of an earlier release never gives it to a program's state machine.
+/// The store has behaviour that begins with the switch, and is given its own. A wrapper that has begun to forward the
+/// store's extension gets that one later.
+const OF_PROGRAM: u32 = 0xFF57_1700;
+const OF_STORE: u32 = 0xFF57_1701;
+
+/// The switch that the store is given.
+#[must_use]
+pub fn switch_of_store() -> Payload {
+    marker(OF_STORE)
+}
+
+/// Whether a marker with this version is a switch.
+#[inline]
+pub(super) fn is_switch(version: u32) -> bool {
+    matches!(version, OF_PROGRAM | OF_STORE)
+}
+
+/// Whether an update is the switch that the store is given.
+#[inline]
+#[must_use]
+pub fn is_switch_of_store(update: &[u8]) -> bool {
+    marked_version(update) == Some(OF_STORE)
+}
+
+pub(crate) struct Switch {
+    /// The version that this group's state machine needs.
+    version: u32,
+    /// As far as the handlers have delivered the log. The state machine may lag.
+    pub(crate) stage: Stage,
+    /// Whether this server's updates wait for the switch.
+    pub(super) holds_updates: bool,
+    /// The switch has a session of its own, because the updates that wait may have taken all others.
+    proposals: LocalProposals,
+    result: Option<oneshot::Receiver<Result<Applied, NodeError>>>,
+}
+
+impl Switch {
+    pub(super) fn new(proposals: LocalProposals, has_extension: bool) -> Self {
+        let version = if has_extension { OF_STORE } else { OF_PROGRAM };
+        Self { version, stage: Stage::Unused, holds_updates: true, proposals, result: None }
+    }
+
+    #[inline]
+    pub(super) fn on_update(&mut self, update: &[u8]) {
+        if self.stage != Stage::Switched {
+            let is_switch =
+                marked_version(update).is_some_and(|version| is_switch(version) && version >= self.version);
+            self.reach(if is_switch { Stage::Switched } else { Stage::Earlier });
+        }
+    }
+
+    pub(super) fn on_snapshot(&mut self, head: &Content) {
+        if Provenance::of(head).switch >= self.version {
+            self.reach(Stage::Switched);
+        } else if head.chain != 0 || !head.results.is_empty() {
+            self.reach(Stage::Earlier);
+        }
+    }
+
+    pub(super) fn reach(&mut self, stage: Stage) {
+        (self.stage, self.holds_updates) = (self.stage.max(stage), false);
+    }
+
+    /// Proposes the switch, unless that is in flight.
+    pub(super) fn propose(&mut self) {
+        if self.result.as_mut().is_none_or(|result| result.try_recv() != Err(TryRecvError::Empty)) {
+            let (done, result) = oneshot::channel();
+            self.proposals.push(marker(self.version), done);
+            self.result = Some(result);
+        }
+    }
+
+    pub(super) fn take_command(&mut self, now: LocalTime) -> Option<Command<Payload>> {
+        self.next().and_then(|_| self.proposals.take(now, false))
+    }
+
+    pub(super) fn next(&self) -> Option<LocalTime> {
+        self.proposals.next(false).filter(|_| self.stage != Stage::Switched)
+    }
+
+    pub(super) fn on_outcome(&mut self, request: RequestId, outcome: Outcome, now: LocalTime) {
+        self.proposals.on_outcome(request, outcome, None, now);
+    }
+}
