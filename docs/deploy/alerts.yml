@@ -77,7 +77,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: the store has no quota, because a server is down or runs an earlier release; see docs/limits.md
+          summary: the store has no quota, because an upgrade is not finished; see docs/upgrade.md
       - alert: LeaseholdMemoryNearlyFull
         expr: leasehold_memory_resident_bytes / leasehold_memory_limit_bytes > 0.9
         for: 1m

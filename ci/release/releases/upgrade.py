@@ -91,6 +91,22 @@ def back_up_and_restore(cluster, program):
         raise RuntimeError("the import has not restored the key")
 
 
+def watch_commits(cluster: Cluster, server: int, comes_and_goes: bool) -> bool:
+    """Whether a transaction commits that has watched an absent key."""
+    store = redis.Redis("127.0.0.1", cluster.redis_ports[server], socket_timeout=TIMEOUT_S)
+    with store.pipeline() as transaction:
+        transaction.watch("job")
+        if comes_and_goes:
+            store.set("job", "1")
+            store.delete("job")
+        transaction.multi()
+        transaction.set("claimed", "1")
+        try:
+            return transaction.execute() == [True]
+        except redis.WatchError:
+            return False
+
+
 def upgrade(cluster, old, new):
     cluster.found(range(FOUNDERS))
     cluster.await_well()
@@ -109,6 +125,9 @@ def upgrade(cluster, old, new):
                 for leader in sorted({server, FOUNDERS - 1}):
                     lead(cluster, leader)
                     load.await_progress()
+                    wait_for("a watch commits", lambda: watch_commits(cluster, server, comes_and_goes=False))
+            wait_for("the switch", lambda: not watch_commits(cluster, 0, comes_and_goes=True))
+            load.await_progress()
         finally:
             load.over.set()
             for client in clients:

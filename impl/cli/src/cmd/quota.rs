@@ -33,7 +33,7 @@ const UNITS: [(&str, u64); 9] = [
     ("GiB", 1 << 30),
     ("TiB", 1 << 40),
 ];
-const NO_QUOTA: &str = "the store gets its first quota after its first write, once every server is up and runs this release; see `leasehold status`";
+const NO_QUOTA: &str = "the store gets its first quota with its first write, or once an upgrade has reached every member; see `leasehold status`";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]

@@ -258,7 +258,7 @@ impl StoreClient {
     }
 
     /// Sets the quota of the whole store, in bytes. It may be less than the store holds. Returns false, and changes nothing, if the
-    /// store has no quota yet because a server is down or runs a release without quotas.
+    /// store has no quota yet, because an upgrade has not reached every member.
     pub fn set_quota(&self, bytes: u64) -> Pending<bool> {
         let router = self.0.clone();
         Pending::begin(async move {
