@@ -63,6 +63,13 @@ pub enum Reason {
          `leasehold resolve` with `--trust` and this server's id"
     )]
     NoOrigin,
+    /// A state machine has data, though its server was initialised as a new one.
+    #[error(
+        "the state machine has data, though this server was initialised as a new one. That data was left as it is. Start with an \
+         empty machine. If this server has run before and has lost its data directory, run `leasehold recover --force`, \
+         after which a snapshot replaces the data"
+    )]
+    MachineNotEmpty,
     /// Something that the protocol rules out has happened. The text says what.
     #[error(
         "{0}. That cannot happen unless a disk or memory is damaged, a server was initialised twice, or Leasehold has a bug. This \

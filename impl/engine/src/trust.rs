@@ -27,6 +27,7 @@ pub fn check_applier(applier: &Applier) -> Result<(), Reason> {
         Some(StopReason::Ahead(slot)) => Reason::MachineAhead(slot),
         Some(StopReason::OtherOrigin) => Reason::OtherOrigin,
         Some(StopReason::NoOrigin) => Reason::NoOrigin,
+        Some(StopReason::NotEmpty) => Reason::MachineNotEmpty,
         Some(StopReason::OutOfOrder(slot, after)) => {
             Reason::Invariant(format!("slot {slot} was to be applied after slot {after}"))
         }

@@ -85,9 +85,13 @@ impl Trust {
             MadeBy::Recover => origin >> u32::BITS == u64::from(directory.owner),
             MadeBy::Restore => true,
         };
+        // The start that finds an empty database offers an origin. Before that, no update can have come from this directory.
+        let is_unused = self.offered.is_none() && directory.made_by == MadeBy::Init;
+        let awaits_empty = if directory.is_new { is_unused } else { self.database == Database::Foreign };
         match (self.origin, named) {
             _ if self.database == Database::Ahead(on_disk) => Some(StopReason::Ahead(on_disk)),
             (Some(_), None) => Some(StopReason::NoOrigin),
+            (None, None) if awaits_empty => Some(StopReason::NotEmpty),
             _ if named == self.origin || named == self.offered => None,
             (None, Some(origin)) if directory.is_new && may_replace(origin) => None,
             _ => Some(StopReason::OtherOrigin),
@@ -104,12 +108,14 @@ enum Database {
     Suspect,
     /// It had this slot before the cluster did.
     Ahead(Slot),
+    /// It had updates before its server first ran. That stays known if the server has logged a value before it stops.
+    Foreign,
 }
 
 /// How a data directory came to be.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash, Debug)]
 pub enum MadeBy {
-    /// Its server was new.
+    /// Its server was new, so its first database must be empty.
     #[default]
     Init,
     /// It stands in for a lost one, whose database may be left.
@@ -193,6 +199,8 @@ pub enum StopReason {
     OtherOrigin,
     /// The database names no origin, though this server's database has stored one.
     NoOrigin,
+    /// The database has updates, though its server is new.
+    NotEmpty,
     /// The first slot was delivered after the second.
     OutOfOrder(Slot, Slot),
 }
@@ -217,8 +225,8 @@ pub struct Applier {
 
 /// What changes it.
 impl Applier {
-    /// `takes_snapshots` may be slow, and is called only for a database that is older than its directory. Without snapshots nothing
-    /// could replace that, so it is adopted.
+    /// `takes_snapshots` may be slow, and is called only for a database that is to be replaced. Without snapshots nothing could
+    /// replace that database, so it is adopted.
     pub fn start(
         directory: StoredTrust,
         opened: MachineInfo,
@@ -232,8 +240,9 @@ impl Applier {
                 _ if on_disk == Slot::NONE => Database::Own,
                 // A disputed database may be the only right one.
                 _ if trust.dispute.is_some() => Database::Own,
-                Database::Own if !is_older || !takes_snapshots() => Database::Own,
-                _ => Database::Suspect,
+                Database::Suspect | Database::Ahead(_) => Database::Suspect,
+                _ if is_older && takes_snapshots() => Database::Suspect,
+                _ => Database::Own,
             };
             if opened.applied.is_some() && trust.origin.is_none() {
                 trust
@@ -248,6 +257,8 @@ impl Applier {
             if let Some(Dispute { range, hash, .. }) = &mut trust.dispute {
                 hash.take_if(|_| is_upgraded || on_disk.max(directory.snapshot).0 < range.to);
             }
+        } else if refusal == Some(StopReason::NotEmpty) {
+            trust.database = Database::Foreign;
         }
         trust.inherited.take_if(|_| on_disk.max(directory.snapshot) == Slot::NONE);
         trust.wrong_up_to = trust.wrong_up_to.min(directory.snapshot);
@@ -545,7 +556,8 @@ mod tests {
     fn a_discarded_database_is_replaced_by_no_checkpoint_from_before_its_start() {
         let replacing = |trust, latest: Option<u64>| {
             let opened = MachineInfo { applied: Some(Slot(9)), ..MachineInfo::default() };
-            let directory = StoredTrust { trust, is_new: true, ..StoredTrust::default() };
+            let directory =
+                StoredTrust { trust, is_new: true, made_by: MadeBy::Recover, ..StoredTrust::default() };
             let mut applier = Applier::start(directory, opened, || true).with_checkpoints(directory);
             latest.into_iter().for_each(|slot| applier.on_latest_checkpoint(Slot(slot)));
             [12, 13].map(|slot| applier.plan_restore(Slot(slot), Slot(slot)) == RestorePlan::All)

@@ -390,5 +390,5 @@ fn a_machine_on_its_own_disk_is_neither_replayed_nor_restored_and_is_still_compa
 fn a_disk_of_another_cluster_stops_its_server() {
     let mut all = Counters::of(1, 0, Some([500, 7]));
     wait_until("it stops", || all.nodes[&0].is_finished());
-    assert_eq!(all.stop(0).unwrap_err().reason(), Some(Reason::MachineAhead(Slot(500))));
+    assert_eq!(all.stop(0).unwrap_err().reason(), Some(Reason::MachineNotEmpty));
 }

@@ -22,6 +22,7 @@ pub(super) const DECISION: Decision = Decision {
     mistakes: &[
         EMPTY_IS_ROUND_ZERO,
         LEFTOVER_ADOPTED,
+        INIT_REPLACES,
         REFUSAL_FORGOTTEN,
         READ_BEFORE_CHECK,
         ORIGIN_IGNORED,
@@ -40,6 +41,10 @@ const EMPTY_IS_ROUND_ZERO: Mistake = Mistake {
 };
 const LEFTOVER_ADOPTED: Mistake =
     Mistake { name: "leftover-adopted", instead: "a new data directory believes the database that it finds" };
+const INIT_REPLACES: Mistake = Mistake {
+    name: "init-replaces",
+    instead: "a new server replaces the database that it finds, as a recovered one does",
+};
 const REFUSAL_FORGOTTEN: Mistake = Mistake {
     name: "refusal-forgotten",
     instead: "a restart forgets that the database was ahead of the cluster",
@@ -134,6 +139,8 @@ struct State {
     /// Whether the directory has given out an origin, and whether it has had reason to doubt the present database.
     is_bound: bool,
     is_exposed: bool,
+    /// Whether the directory was initialised, and no start has found an empty state machine since.
+    is_unused: bool,
 }
 
 /// What a start finds in the place of the database.
@@ -158,6 +165,7 @@ enum Action {
     Tick,
     Miscount { freezes: bool },
     Crash,
+    LogWhileStopping,
     Recover,
 }
 
@@ -180,7 +188,9 @@ impl State {
         }
         self.is_exposed = self.is_new || self.is_exposed && matches!(found, Found::Same | Found::Behind);
         let Content { slot, is_right } = self.content;
-        require(is_right || slot == 0 || slot > self.chosen || self.is_exposed || self.is_bound)?;
+        self.is_unused &= slot > 0;
+        let is_noticeable = slot > self.chosen || self.is_exposed || self.is_bound || self.is_unused;
+        require(is_right || slot == 0 || is_noticeable)?;
         let own = self.snapshot.map_or(Slot::NONE, |it| Slot(it.content.slot));
         let is_new = self.is_new && !variant.is(LEFTOVER_ADOPTED);
         let directory = StoredTrust {
@@ -188,7 +198,7 @@ impl State {
             is_new,
             snapshot: own,
             random: u64::from(self.starts) << u32::BITS,
-            made_by: self.made_by,
+            made_by: if variant.is(INIT_REPLACES) { MadeBy::Recover } else { self.made_by },
             ..StoredTrust::default()
         };
         let applied = (self.keeps != Keeps::Memory).then_some(Slot(slot));
@@ -329,11 +339,13 @@ impl World for State {
                     starts: 0,
                     is_bound: false,
                     is_exposed: false,
+                    is_unused: base == 0,
                 };
                 let founder =
                     Self { snapshot: (base > 0 && !is_merged).then(|| Snapshot::of_peer(base)), ..joiner };
                 let content = Content { slot: base + 1, is_right: true };
-                all.extend([joiner, founder, Self { chosen: base + 1, is_new: false, content, ..founder }]);
+                let used = Self { chosen: base + 1, is_new: false, is_unused: false, content, ..founder };
+                all.extend([joiner, founder, used]);
             }
         }
         all
@@ -346,7 +358,7 @@ impl World for State {
             actions.extend(
                 [Found::Same, Found::Empty, Found::Behind].into_iter().chain(foreign).map(Action::Start),
             );
-            return actions.push(Action::Recover);
+            return actions.extend([Action::LogWhileStopping, Action::Recover]);
         };
         actions.extend([
             Action::Deliver(applier.position().0 + 1),
@@ -401,8 +413,12 @@ impl World for State {
                 }
             }
             Action::Crash => self.process = None,
+            Action::LogWhileStopping => {
+                require(self.is_unused && self.starts > 0)?;
+                self.is_new = false;
+            }
             Action::Recover => {
-                self.made_by = MadeBy::Recover;
+                (self.made_by, self.is_unused) = (MadeBy::Recover, false);
                 (self.trust, self.snapshot, self.is_new, self.is_bound) =
                     (Trust::default(), None, true, false);
             }
@@ -417,6 +433,9 @@ impl World for State {
                 .has_unreadable
                 .then_some("the program cannot start from the snapshot that it has stored");
         };
+        if self.is_unused {
+            return Some("a new server would now use or overwrite a database that it has found");
+        }
         let Content { slot, is_right } = self.content;
         for index in self.base..=self.chosen {
             let asked = if variant.is(ANY_RESULT_ANSWERS) { kept } else { Some(Slot(index)) };
@@ -479,6 +498,7 @@ impl Display for Action {
                 "the state machine miscounts in the next slot, gives a snapshot, and is outvoted"
             }
             Self::Crash => "the server crashes",
+            Self::LogWhileStopping => "the server has logged a value before it stopped",
             Self::Recover => "the server loses its data directory, and gets a new one",
         })
     }

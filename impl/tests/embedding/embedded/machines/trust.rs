@@ -81,9 +81,28 @@ fn another_executor_gets_the_time_when_the_primary_of_an_idle_cluster_hangs() {
 
 #[needs::long]
 #[test]
+fn a_new_server_refuses_every_database_that_is_not_empty_and_leaves_it_untouched() {
+    for groups in [1, 2] {
+        let mut all = Counters::two_of_three(groups, EMPTY, 10);
+        all.add(0, 50);
+        for found in [[3, 666], [3, 666], [4, 777]] {
+            *all.knobs[&2].disk.lock().unwrap() = Some(found);
+            all.start(2);
+            assert_eq!(all.await_end(2).reason(), Some(Reason::MachineNotEmpty));
+            assert_eq!(*all.knobs[&2].disk.lock().unwrap(), Some(found));
+        }
+        *all.knobs[&2].disk.lock().unwrap() = EMPTY;
+        all.start(2);
+        all.assert_like_the_first(2);
+    }
+}
+
+#[needs::long]
+#[test]
 fn a_leftover_database_is_refused_for_good_if_it_is_ahead_and_else_replaced() {
     for groups in [1, 2] {
         let mut all = Counters::two_of_three(groups, EMPTY, RARELY);
+        all.recover(2);
         *all.knobs[&2].disk.lock().unwrap() = Some([40, 1_000_000]);
         for _ in 0..2 {
             all.start(2);
@@ -103,6 +122,7 @@ fn a_database_that_is_ahead_or_foreign_is_not_overwritten_once_the_logs_are_trim
     for groups in [1, 2] {
         let mut all = Counters::two_of_three(groups, EMPTY, 10);
         all.add_until("the logs are trimmed", || all.knobs.values().any(|it| it.calls("snapshot") > 3));
+        all.recover(2);
         let (far, knobs) = (1 << 30, std::sync::Arc::clone(&all.knobs[&2]));
         for (slot, origin, reason) in
             [(far, None, Reason::MachineAhead(Slot(far))), (3, Some(7), Reason::OtherOrigin)]
