@@ -5,13 +5,16 @@
 //! generation of a server ignores earlier ones.
 //!
 //! A lost disk's incarnation is unknown, so the new one is the wall-clock time in milliseconds, which exceeds all earlier ones
-//! unless the clock was set back. The clock need not be trusted, because the other servers record incarnations durably. They
-//! reject one that is not higher, and the server then exits and reports the incarnation that it must exceed.
+//! unless the clock was set back. The other servers record incarnations durably. They reject a lower one, and the server then
+//! exits and reports the incarnation that it must exceed. But they take an equal one for the same disk, so a random offset is added.
 
 use std::path::PathBuf;
+use std::thread;
+use std::time::{Duration, UNIX_EPOCH};
 
 use leasehold_engine::generation::Generation;
 use leasehold_engine::internal::{change_trusts, create_with_trust, noted_trusts};
+use leasehold_engine::rng::Rng;
 use leasehold_engine::storage::wal::{self, Log, LogError, examine};
 use spec::{ConfigError, Incarnation, ServerId};
 use thiserror::Error;
@@ -19,6 +22,11 @@ use thiserror::Error;
 use crate::config::NodeConfig;
 use crate::exit::Exit;
 use crate::kind::Kind;
+
+/// The range of the offset to the clock, which repeats itself only if it is faulty. A recovery waits for so many milliseconds at most.
+const CLOCK_SPREAD: u64 = 1 << 8;
+/// The range of the offset to a bound that is ahead of the clock, and may well be given twice. The clock passes it in five hours.
+const BOUND_SPREAD: u64 = 1 << 24;
 
 /// Why a directory was not initialised. Nothing was changed.
 #[derive(Debug, Error)]
@@ -36,7 +44,7 @@ pub enum BeginError {
     )]
     Alone,
     /// The incarnation would exceed the maximum.
-    #[error("the incarnation would be {0}, and the highest is {max}: is --above right?", max = Generation::INCARNATION_MAX)]
+    #[error("the incarnation could be {0}, and the highest is {max}: are --above and the clock right?", max = Generation::INCARNATION_MAX)]
     TooHigh(Incarnation),
     /// The log still holds the server's promises.
     #[error(
@@ -77,7 +85,7 @@ pub fn init(config: &NodeConfig) -> Result<(), BeginError> {
 /// Options for replacing a lost disk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Recover {
-    /// The minimum incarnation: at least the current time in milliseconds.
+    /// The minimum incarnation: 0, unless the server has reported one that it must exceed.
     pub at_least: Incarnation,
     /// Proceed even if the server could start from its log.
     pub force: bool,
@@ -103,11 +111,8 @@ pub fn recover(config: &NodeConfig, recover: Recover) -> Result<Recovered, Begin
     if config.servers.len() < 2 {
         return Err(BeginError::Alone);
     }
-    let incarnation =
-        recover.at_least.max(1).max(former_incarnation(config, recover.force)?.saturating_add(1));
-    if incarnation > Generation::INCARNATION_MAX {
-        return Err(BeginError::TooHigh(incarnation));
-    }
+    let former = former_incarnation(config, recover.force)?;
+    let incarnation = new_incarnation(recover.at_least.max(former.saturating_add(1)))?;
     let kind = Kind::noted(&config.data);
     let set_aside = wal::set_aside(&config.data)?;
     kind.map(|kind| kind.note(&config.data)).transpose()?;
@@ -118,6 +123,21 @@ pub fn recover(config: &NodeConfig, recover: Recover) -> Result<Recovered, Begin
         set_aside.as_ref().unwrap_or(&config.data),
     )?;
     Ok(Recovered { incarnation, set_aside })
+}
+
+/// A number that no earlier disk of this server has had.
+fn new_incarnation(at_least: Incarnation) -> Result<Incarnation, BeginError> {
+    let now = u64::try_from(UNIX_EPOCH.elapsed().unwrap_or_default().as_millis()).unwrap_or(u64::MAX);
+    let (least, spread) = if at_least <= now { (now, CLOCK_SPREAD) } else { (at_least, BOUND_SPREAD) };
+    let most = least.saturating_add(spread);
+    if most > Generation::INCARNATION_MAX {
+        return Err(BeginError::TooHigh(most));
+    }
+    let offset = Rng::from_system().below(spread);
+    if least == now {
+        thread::sleep(Duration::from_millis(offset + 1)); // So that the next disk's number is higher.
+    }
+    Ok(least + offset)
 }
 
 /// What [`resolve`] has done to a server's copy of the state.
@@ -184,7 +204,7 @@ mod tests {
 
     use super::*;
 
-    const WHEN: Recover = Recover { at_least: 1_000, force: false };
+    const WHEN: Recover = Recover { at_least: 0, force: false };
 
     fn config(data: &std::path::Path, server: u8) -> NodeConfig {
         let addresses = (1..4).map(|port| ([127, 0, 0, 1], port).into()).collect();
@@ -261,11 +281,11 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let config = config(home.path(), 1);
         let recovered = recover(&config, WHEN).unwrap();
-        assert_eq!((recovered.incarnation, recovered.set_aside), (1_000, None), "nothing was there");
+        assert_eq!(recovered.set_aside, None, "nothing was there");
         for _ in 0..5 {
             open(&config).unwrap();
         }
-        let mut generations = vec![Generation::new(1_000, 5)];
+        let mut generations = vec![Generation::new(recovered.incarnation, 5)];
         for number in 1..4 {
             let segment = config.data.join("00000001.log");
             let mut bytes = fs::read(&segment).unwrap();
@@ -284,6 +304,21 @@ mod tests {
     }
 
     #[test]
+    fn two_lost_disks_get_different_numbers_whatever_bound_is_given() {
+        let two = |at_least| {
+            [(); 2].map(|()| {
+                let home = tempfile::tempdir().unwrap();
+                recover(&config(home.path(), 1), Recover { at_least, force: false }).unwrap().incarnation
+            })
+        };
+        let [first, second] = two(7);
+        assert!(first < second, "a bound that the clock has passed needs no later one");
+        let ahead = second + 86_400_000;
+        let [first, second] = two(ahead);
+        assert!(first != second && first.min(second) >= ahead, "{first}, {second}");
+    }
+
+    #[test]
     fn only_a_server_that_lost_its_own_disk_recovers_and_only_from_others() {
         let home = tempfile::tempdir().unwrap();
         let config = config(home.path(), 1);
@@ -298,8 +333,9 @@ mod tests {
         drop(log);
         assert!(recover(&config, Recover { force: true, ..WHEN }).unwrap().set_aside.is_some());
         let alone = NodeConfig { server: 0, servers: config.servers[..1].to_vec(), ..config.clone() };
-        let beyond = Recover { at_least: Generation::INCARNATION_MAX + 1, force: true };
-        assert_matches!(recover(&config, beyond), Err(BeginError::TooHigh(_)));
+        for at_least in [Generation::INCARNATION_MAX, u64::MAX] {
+            assert_matches!(recover(&config, Recover { at_least, force: true }), Err(BeginError::TooHigh(_)));
+        }
         assert_matches!(recover(&alone, WHEN), Err(BeginError::Alone));
     }
 }

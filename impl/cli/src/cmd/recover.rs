@@ -1,7 +1,6 @@
 //! `leasehold recover`: initialises a replacement for a server's lost disk. The lost state is recovered from its peers.
 
 use std::path::PathBuf;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use clap::Args;
 use leasehold_node::config::Configuration;
@@ -42,8 +41,7 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let path = &arguments.config;
     let config = Configuration::load(path).map_err(Failure::usage)?.base;
-    let order =
-        Recover { at_least: unix_time_ms().max(arguments.above.saturating_add(1)), force: arguments.force };
+    let order = Recover { at_least: arguments.above.saturating_add(1), force: arguments.force };
     let Recovered { incarnation, set_aside } = data::recover(&config, order)
         .map_err(|error| Failure::new(error.exit(), format!("server {}: {error}", config.server)))?;
     let (server, directory) = (config.server, config.data.display());
@@ -71,11 +69,4 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         path.display()
     );
     Ok(Exit::Done)
-}
-
-/// Wall-clock time is not trusted for decisions. But no earlier disk of this server can have had this number unless the clock was
-/// set back, and the other servers report that.
-fn unix_time_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
