@@ -3,7 +3,7 @@
 # They log in to the machines as root, by ssh.
 export PATH=$PWD/../target/release:$PATH LEASEHOLD_CONFIG=$PWD/ann/leasehold.toml
 
-keys() { mkdir "$1" && cp cluster.secret "$1" && leasehold keygen "$1/own.key"; }
+keys() { mkdir -m 700 "$1" && cp cluster.secret "$1" && leasehold keygen "$1/own.key"; }
 public() { leasehold keygen --public "$1/own.key"; }
 addresses() { grep '^servers = ' shared.toml | grep -o '[^"]*:7000' | cut -d: -f1; }
 address() { addresses | sed -n "$(($1 + 1))p"; }

@@ -2,7 +2,9 @@
 //! line of input is booked in a ledger. The program also makes backups, and founds a new cluster from one.
 
 use std::error::Error;
+use std::fs::{File, Permissions};
 use std::io::{self, Write};
+use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::{env, process};
 
@@ -33,6 +35,8 @@ struct Ledger(Database);
 
 impl Ledger {
     fn open(path: &Path) -> Result<Self> {
+        let file = File::options().append(true).create(true).mode(0o600).open(path)?;
+        file.set_permissions(Permissions::from_mode(0o600))?; // Also if it was there already.
         let database = Database::create(path)?;
         let transaction = database.begin_write()?;
         transaction.open_table(ENTRIES)?;

@@ -8,5 +8,6 @@ mod limits;
 mod members;
 mod options;
 mod plans;
+mod private_files;
 mod supervisors;
 mod verdict;

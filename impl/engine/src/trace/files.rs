@@ -11,6 +11,7 @@ use serde::de::DeserializeOwned;
 use thiserror::Error;
 
 use super::{Origin, format_11, shorten};
+use crate::private;
 
 /// The format's version. Version and magic number are read before anything else.
 pub(super) const FORMAT: u8 = 13;
@@ -56,6 +57,16 @@ impl Directory {
         Self { path: path.to_owned(), file: None }
     }
 
+    /// Keeps earlier traces from other users, and the directory too unless it has other uses.
+    fn restrict(&self) -> io::Result<()> {
+        let paths = fs::read_dir(&self.path)?.flatten().map(|entry| entry.path());
+        let (traces, others): (Vec<_>, Vec<_>) =
+            paths.partition(|it| it.extension() == Some("trace".as_ref()));
+        let directory = others.is_empty().then(|| self.path.canonicalize()).transpose()?;
+        traces.iter().chain(&directory).for_each(|path| private::restrict(path));
+        Ok(())
+    }
+
     /// Removes the oldest files of a server until there is room for another one.
     fn make_room(&self, server: &str) -> io::Result<()> {
         let mut files = Vec::new();
@@ -80,9 +91,10 @@ impl Directory {
 
 impl Out for Directory {
     fn begin(&mut self, origin: &Origin, number: u64) -> io::Result<()> {
-        fs::create_dir_all(&self.path)?;
+        private::directory().recursive(true).create(&self.path)?;
+        self.restrict()?;
         self.make_room(&server_prefix(origin))?;
-        self.file = Some(File::create(self.path.join(name_of(origin, number)))?);
+        self.file = Some(private::file().truncate(true).open(self.path.join(name_of(origin, number)))?);
         Ok(())
     }
 

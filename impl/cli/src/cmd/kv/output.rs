@@ -19,6 +19,7 @@ const HELD_BYTES: usize = 2;
 const LINKS_MAX: usize = 40;
 /// The group's bits of a mode. With an access control list they limit all its entries instead.
 const GROUP_BITS: u32 = 0o070;
+const OTHERS_BITS: u32 = 0o007;
 
 /// Buffers lines. Only the last write ends at the end of a line, so that `kv import` refuses what a killed export leaves behind.
 pub(super) struct Lines<W> {
@@ -48,9 +49,24 @@ impl<W: Write> Lines<W> {
     }
 }
 
-/// Standard output without the standard library's buffer, which would end each write at the end of a line.
+/// Standard output without the standard library's buffer, which would end each write at the end of a line. A file that the shell has
+/// just made for it becomes private.
 pub(super) fn stdout() -> Result<File, Failure> {
-    io::stdout().as_fd().try_clone_to_owned().map(File::from).map_err(|error| Failure::stdout(&error))
+    let out = unbuffered_stdout().map_err(|error| Failure::stdout(&error))?;
+    if let Some(found) = out.metadata().ok().filter(|it| it.is_file() && it.len() == 0) {
+        // This fails if the file is another user's, who has then chosen its mode.
+        let _ = out.set_permissions(Permissions::from_mode(private_mode(&found)));
+    }
+    Ok(out)
+}
+
+fn unbuffered_stdout() -> io::Result<File> {
+    io::stdout().as_fd().try_clone_to_owned().map(File::from)
+}
+
+/// The mode for an export in this file's place. One that lets everybody in is a umask's default; any other is somebody's choice.
+fn private_mode(file: &Metadata) -> u32 {
+    if file.mode() & OTHERS_BITS == 0 { file.mode() } else { file.mode() & !(GROUP_BITS | OTHERS_BITS) }
 }
 
 /// A file that is replaced as a whole, or not at all.
@@ -101,7 +117,7 @@ impl Replacement {
                 .or_else(|_| fchown(&new, None, Some(old.gid())));
             // With another group or another list, the same bits would let others in.
             let is_same = same_group.and_then(|()| copy_acl(&self.path, new.as_file())).is_ok();
-            let mode = if is_same { old.mode() } else { old.mode() & !GROUP_BITS };
+            let mode = if is_same { private_mode(&old) } else { private_mode(&old) & !GROUP_BITS };
             new.as_file().set_permissions(Permissions::from_mode(mode))?;
         }
         Ok(new)
@@ -137,7 +153,7 @@ fn follow_links(given: &Path) -> Option<PathBuf> {
 }
 
 fn is_stdout(file: &Metadata) -> bool {
-    let out = stdout().ok().and_then(|out| out.metadata().ok());
+    let out = unbuffered_stdout().ok().and_then(|out| out.metadata().ok());
     out.is_some_and(|out| (out.dev(), out.ino()) == (file.dev(), file.ino()))
 }
 

@@ -3,7 +3,6 @@
 //! A log is created by an explicit command, never at start-up. A server that finds no log cannot tell whether it never ran or
 //! lost its disk; if it acted as new after it had promised or voted, it would break those commitments.
 
-use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -34,6 +33,7 @@ pub(super) fn create(
     if let Some(found) = directory::sign_of_use(dir).filter(|_| incarnation == 0) {
         return Err(LogError::Begun { path: dir.to_owned(), found });
     }
+    directory::restrict(dir);
     lineage::forget(dir)?;
     prepare()?;
     let header = SegmentHeader { identity, incarnation, segment: 1, start: Position::default() };
@@ -46,7 +46,7 @@ pub(super) fn is_no_log(replay: &Replay) -> bool {
 }
 
 /// Atomically renames a directory that holds any log files, and returns its new path. None if it holds none or does not exist.
-/// An empty one with the same mode takes its place. A symbolic link is followed, so that the next log is on the same disk.
+/// An empty one takes its place. A symbolic link is followed, so that the next log is on the same disk.
 ///
 /// # Errors
 /// If a process has it open, or the operating system refuses.
@@ -65,8 +65,9 @@ pub fn set_aside(dir: &Path) -> Result<Option<PathBuf>, LogError> {
     let plain: PathBuf = dir.components().collect();
     let is_link = plain.is_symlink();
     let real = if is_link { plain.canonicalize().map_err(refused("follow the link"))? } else { plain };
-    let permissions = fs::metadata(&real).map_err(refused("read the directory's mode"))?.permissions();
-    let aside = free_name_beside(&real);
+    directory::restrict(&real);
+    let is_free = |path: &PathBuf| path.symlink_metadata().is_err();
+    let aside = directory::lost_names(&real).find(is_free).expect("a directory is finite");
     file::rename(&real, &aside).map_err(|error| match error.kind() {
         io::ErrorKind::ResourceBusy => {
             refused("move a mount point (move its files elsewhere by hand)")(error)
@@ -75,18 +76,7 @@ pub fn set_aside(dir: &Path) -> Result<Option<PathBuf>, LogError> {
     })?;
     sync_directory(aside.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new(".")))?;
     segment::create_directory(&real)?;
-    fs::set_permissions(&real, permissions).map_err(refused("give the new directory the old one's mode"))?;
     Ok(Some(aside))
-}
-
-/// `NAME.lost`, or else `NAME.lost-2` and so on.
-fn free_name_beside(dir: &Path) -> PathBuf {
-    let named = |number: u64| {
-        let mut name = dir.as_os_str().to_owned();
-        name.push(if number == 1 { ".lost".into() } else { format!(".lost-{number}") });
-        PathBuf::from(name)
-    };
-    (1..).map(named).find(|path| path.symlink_metadata().is_err()).expect("a directory is finite")
 }
 
 /// The first segment or snapshot file in `dir`, if any.

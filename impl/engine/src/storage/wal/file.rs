@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use super::direct;
 #[cfg(test)]
 use super::faults::{self, Call};
-use crate::system;
+use crate::{private, system};
 
 /// How a file gets its zeros.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -31,7 +31,7 @@ impl DataFile {
     pub(super) fn create(path: PathBuf) -> io::Result<Self> {
         #[cfg(test)]
         faults::call(Call::Create(path.clone()))?;
-        let file = OpenOptions::new().create(true).truncate(true).write(true).open(&path)?;
+        let file = private::file().truncate(true).open(&path)?;
         Ok(Self { path, file })
     }
 

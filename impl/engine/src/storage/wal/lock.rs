@@ -3,7 +3,7 @@
 //! The lock is on the directory itself, which nobody removes for being stale. A file in it is locked too: earlier releases look only
 //! at that, and NFS shows other machines only the locks on files.
 
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
@@ -15,6 +15,7 @@ use rustix::io::Errno;
 
 use super::directory::{LOCK, read_note};
 use super::error::LogError;
+use crate::private;
 
 /// Attempts to take the lock. A process that only [looks](look) holds it briefly, as does a child of the last holder that has not
 /// yet called `exec`.
@@ -61,7 +62,7 @@ pub(super) fn take(dir: &Path) -> Result<Lock, LogError> {
     let is_full =
         |error: &io::Error| matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded);
     // Not truncated yet: it may name the holder.
-    let file = match OpenOptions::new().create(true).truncate(false).write(true).open(&path) {
+    let file = match private::file().open(&path) {
         Err(error) if is_full(&error) && locked.is_ok() => {
             return Ok(Lock { file: None, _directory: directory });
         }
