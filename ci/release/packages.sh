@@ -112,7 +112,8 @@ manual() {
     began=$SECONDS
     cargo test --quiet >said 2>&1 && grep -q ' 1 passed' said || fail "the manual's test does not pass: $(cat said)"
     echo "the manual's test passes in $((SECONDS - began)) s"
-    [[ $(printf 'take 12a ann\nwho 12a\n' | cargo run --quiet -- 0 127.0.0.1:0 | xargs) == 'ann ann' ]] ||
+    cargo run --quiet -- init 0 127.0.0.1:0
+    [[ $(printf 'take 12a ann\nwho 12a\n' | cargo run --quiet -- serve 0 127.0.0.1:0 | xargs) == 'ann ann' ]] ||
         fail "the manual's program does not give out a seat"
 
     sed -i 's/self.0 = seats;/self.0.extend(seats);/' src/main.rs

@@ -52,11 +52,15 @@ fn main() {
 }
 
 fn serve() -> Result<(), Box<dyn Error>> {
-    let server = env::args().nth(1).ok_or("usage: seats SERVER ADDRESS...")?.parse()?;
-    let addresses = env::args().skip(2).map(|address| address.parse()).collect::<Result<_, _>>()?;
+    const USAGE: &str = "usage: seats init|serve SERVER ADDRESS...";
+    let mut arguments = env::args().skip(1);
+    let verb = arguments.next().filter(|verb| verb == "init" || verb == "serve").ok_or(USAGE)?;
+    let server = arguments.next().ok_or(USAGE)?.parse()?;
+    let addresses = arguments.map(|address| address.parse()).collect::<Result<_, _>>()?;
     let config = NodeConfig::new(server, format!("data-{server}").into(), addresses);
-    if !config.data.exists() {
-        data::init(&config)?;
+    if verb == "init" {
+        // A command of its own, so that a server whose directory is missing never votes as if it were new.
+        return Ok(data::init(&config)?);
     }
     let node = Node::start(&config, Seats::default())?;
     for line in io::stdin().lines() {

@@ -44,8 +44,8 @@
 //! fn main() -> Result<(), Box<dyn std::error::Error>> {
 //!     // Server 0 of one. A real cluster lists three or five addresses, and has keys.
 //!     let config = NodeConfig::new(0, "count-data".into(), vec!["127.0.0.1:0".parse()?]);
-//!     if !config.data.exists() {
-//!         data::init(&config)?; // A real cluster does this once, by hand: a lost disk must not look like a new one.
+//!     if std::env::args().nth(1).is_some_and(|verb| verb == "init") {
+//!         return Ok(data::init(&config)?); // Once, by hand: a lost disk must not look like a new one.
 //!     }
 //!     let node = Node::start(&config, Count(0))?;
 //!     let (_slot, count) = node.propose("run").wait()?;
@@ -53,6 +53,8 @@
 //!     Ok(node.stop()?)
 //! }
 //! ```
+//!
+//! Run `cargo run -- init` once, and then `cargo run`.
 //!
 //! Also set `opt-level = 3` under `[profile.dev.package."*"]`, or handshakes take many times as long.
 //!

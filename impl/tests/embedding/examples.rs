@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 
 use leasehold::testbed::free_addresses;
 
-use crate::support::Running;
+use crate::support::{Run, Running};
 
 /// An example as built by `cargo test`. `cargo run` would rebuild it and its dependencies with other features.
 pub(crate) fn program(example: &str) -> PathBuf {
@@ -47,9 +47,17 @@ fn the_code_of_the_manual_is_from_the_example_seats_or_a_doctest() {
 fn a_seat_that_is_taken_at_one_server_is_taken_at_the_others() {
     let (directory, addresses) = (tempfile::tempdir().unwrap(), free_addresses(3).unwrap());
     let mut servers = ["0", "1", "2"].map(|server| {
-        let mut command = Command::new(program("seats"));
-        command.arg(server).args(addresses.iter().map(ToString::to_string)).current_dir(&directory);
-        let started = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
+        let command = |verb| {
+            let mut command = Command::new(program("seats"));
+            command
+                .args([verb, server])
+                .args(addresses.iter().map(ToString::to_string))
+                .current_dir(&directory);
+            command
+        };
+        command("serve").run().assert_says(1, &["holds no log"]);
+        command("init").run().assert_says(0, &[]);
+        let started = command("serve").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
         Running(started.expect("`cargo build -p leasehold --examples` builds it"))
     });
     let mut ask = |server: usize, line: &str| {
