@@ -108,19 +108,6 @@ tests:
           - exp_labels: {job: one, instance: b, severity: warning}
             exp_annotations: {summary: b saw a leader change more than ten times in ten minutes}
 
-  - name: a data directory is removed
-    interval: 1m
-    input_series:
-      - {series: 'leasehold_data_directory_gone{job="one",instance="a"}', values: 0x9 1x30}
-      - {series: 'leasehold_data_directory_gone{job="one",instance="b"}', values: 0x40}
-    alert_rule_test:
-      - {alertname: LeaseholdDataDirectoryGone, eval_time: 5m}
-      - alertname: LeaseholdDataDirectoryGone
-        eval_time: 10m
-        exp_alerts:
-          - exp_labels: {job: one, instance: a, severity: critical}
-            exp_annotations: {summary: "the data directory of a is gone: export the store now, before any server stops"}
-
   - name: a disk lacks room for more than a moment
     interval: 1m
     input_series:

@@ -84,11 +84,6 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses 90% of its memory limit; see docs/limits.md"
-      - alert: LeaseholdDataDirectoryGone
-        expr: leasehold_data_directory_gone == 1
-        labels: {severity: critical}
-        annotations:
-          summary: "the data directory of {{ $labels.instance }} is gone: export the store now, before any server stops"
       - alert: LeaseholdDiskTooSmall
         expr: leasehold_disk_lacking_bytes > 0
         for: 1m

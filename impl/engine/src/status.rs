@@ -66,8 +66,8 @@ impl Status {
         !self.disk_full && !idle.contains(&self.role)
     }
 
-    /// Whether its data directory was removed while it ran. It still votes, but will need a recovery once it stops. A status has no
-    /// room for another field, so this is told as a [recovery](Self::recovery) that waits for the server itself.
+    /// Whether it is a server of release 0.1.7 or earlier whose data directory was removed; a later one stops. Such a server tells
+    /// this as a [recovery](Self::recovery) that waits for the server itself.
     #[must_use]
     pub fn is_directory_gone(&self) -> bool {
         self.recovery.as_ref().is_some_and(|recovery| recovery.waits_for == [ServerId(self.server)])
@@ -193,11 +193,6 @@ pub struct RecoveryProgress {
 }
 
 impl RecoveryProgress {
-    /// See [`Status::is_directory_gone`].
-    pub(crate) fn not_begun(server: ServerId) -> Self {
-        Self { stage: Stage::Noting, waits_for: vec![server] }
-    }
-
     /// A replica's recovery progress; none if it may vote.
     pub(crate) fn of(replica: &Replica) -> Option<Self> {
         let Recovering { noted, told, until, .. } = replica.recovering()?;

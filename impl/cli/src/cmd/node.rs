@@ -12,6 +12,8 @@ use std::time::Duration;
 use clap::Args;
 use leasehold_engine::reason::Reason;
 use leasehold_engine::server::Stopped;
+use leasehold_engine::storage::StorageError;
+use leasehold_engine::storage::wal::LogError;
 use leasehold_node::config::{Configuration, NodeConfig, Warning};
 use leasehold_node::exit::{Exit, Failure};
 use leasehold_node::memory_log::{self, MemoryLog};
@@ -122,6 +124,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         let exit = match error {
             _ if matches!(error.reason(), Some(Reason::OtherCluster(_))) => Exit::WrongIdentity,
             _ if matches!(error.reason(), Some(Reason::Invariant(_))) => Exit::DamagedData,
+            Stopped::Disk(StorageError::Failed(ref cause))
+                if matches!(cause.downcast_ref(), Some(LogError::Gone { .. })) =>
+            {
+                Exit::RecoverNeeded
+            }
             Stopped::Disk(_) => Exit::Disk,
             Stopped::Diverged(_) => Exit::DamagedData,
             Stopped::FencedOff(_) => Exit::RecoverNeeded,

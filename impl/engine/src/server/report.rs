@@ -25,7 +25,6 @@ pub(crate) struct Reporter<'a, D, N, S> {
     pub(crate) survey: &'a Survey,
     pub(crate) mesh: &'a Mesh,
     pub(crate) is_disk_full: bool,
-    pub(crate) is_log_gone: bool,
     pub(crate) now: LocalTime,
 }
 
@@ -43,10 +42,7 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
             applied: host.applied(replica),
             disk_full: self.is_disk_full,
             clocks_apart: self.peers.clocks_apart(),
-            recovery: match self.is_log_gone {
-                true => Some(RecoveryProgress::not_begun(self.setup.server)),
-                false => recovery(self.groups),
-            },
+            recovery: recovery(self.groups),
             ..status
         })
     }

@@ -44,7 +44,6 @@ pub(crate) struct DiskBudget {
     compacted_at: Option<u64>,
     stands_aside: bool,
     lacking: u64,
-    is_gone: bool,
     /// When the alarms were last raised that room is short, and that it is lacking.
     said_short: Option<LocalTime>,
     said_lacking: Option<LocalTime>,
@@ -100,11 +99,6 @@ impl DiskBudget {
         self.lacking
     }
 
-    /// See [`Storage::is_gone`].
-    pub(crate) fn is_gone(&self) -> bool {
-        self.is_gone
-    }
-
     pub(crate) fn next(&self) -> Option<LocalTime> {
         self.look_at.filter(|_| self.is_saving)
     }
@@ -120,11 +114,11 @@ impl DiskBudget {
         let logged = journal.storage().logged_bytes().unwrap_or(0);
         if self.look_at.is_none_or(|at| at <= now) {
             self.look_at = Some(now + LOOK_EVERY);
-            alarms.extend(self.look_for_log(journal.storage()));
+            journal.storage().check_presence()?;
         } else if logged < self.look_after && !self.is_saving && journal.full_until().is_none() {
             return Ok(());
         }
-        let Some(space) = journal.storage().space().filter(|_| !self.is_gone) else {
+        let Some(space) = journal.storage().space() else {
             (self.look_after, self.stands_aside) = (u64::MAX, false);
             return Ok(());
         };
@@ -166,17 +160,6 @@ impl DiskBudget {
         let all = groups.total_progress();
         groups.hosted_mut().for_each(|group| group.compact_if_due(all, journal, now));
         Ok(())
-    }
-
-    /// Returns an alarm if the log is newly found to be gone.
-    fn look_for_log(&mut self, storage: &impl Storage) -> Option<String> {
-        let was_gone = std::mem::replace(&mut self.is_gone, storage.is_gone());
-        (self.is_gone && !was_gone).then(|| {
-            "the data directory, or the log in it, was removed or replaced. This server goes on, but loses all its data when \
-             it stops. If the directory was moved, move it back. Otherwise run `leasehold kv export --to FILE` now, then stop \
-             this server and treat its disk as lost"
-                .into()
-        })
     }
 
     fn note_lacking(

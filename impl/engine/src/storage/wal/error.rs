@@ -163,6 +163,16 @@ pub enum LogError {
         /// The operating system's error.
         source: io::Error,
     },
+    /// The open segment no longer has its name, so the next start would not find what is written to it.
+    #[error(
+        "log segment {}: this file or its directory was removed or replaced. If it was moved, move it back and start the \
+         server. Otherwise run `leasehold recover --config FILE --force`",
+        path.display()
+    )]
+    Gone {
+        /// The segment.
+        path: PathBuf,
+    },
     /// A write or sync failed before.
     #[error(
         "log segment {}, offset {}: an earlier write or sync failed, and what reached the disk is unknown, so nothing \
@@ -184,7 +194,7 @@ impl LogError {
         match self {
             Self::Damaged { damage: Damage::Undecodable, .. } => 20,
             Self::WrongIdentity { .. } => 21,
-            Self::Damaged { .. } | Self::NotBegun { .. } => 22,
+            Self::Damaged { .. } | Self::NotBegun { .. } | Self::Gone { .. } => 22,
             Self::Disk { .. } | Self::NoRoom { .. } | Self::Poisoned { .. } => 23,
             Self::OtherVersion { .. } | Self::Locked { .. } | Self::Begun { .. } => 1,
         }
@@ -196,6 +206,7 @@ impl LogError {
         match self {
             Self::Damaged { path, .. }
             | Self::NotBegun { path }
+            | Self::Gone { path }
             | Self::Begun { path, .. }
             | Self::OtherVersion { path, .. }
             | Self::WrongIdentity { path, .. }

@@ -80,11 +80,6 @@ impl DataFile {
         }
     }
 
-    /// Whether it has no name at all, here or elsewhere.
-    pub(super) fn is_removed(&self) -> bool {
-        self.file.metadata().is_ok_and(|open| open.nlink() == 0)
-    }
-
     /// Truncates the file.
     pub(super) fn cut(&self, bytes: u64) -> io::Result<()> {
         #[cfg(test)]

@@ -1,9 +1,5 @@
 //! How the log takes room on its disk, and gives it back.
-//!
-//! If the open segment is gone, its directory may be another server's by now. The log then changes nothing by name: it only
-//! appends to the file that it has open.
 
-use std::path::Path;
 use std::sync::mpsc::{self, Receiver};
 use std::{io, mem};
 
@@ -38,18 +34,6 @@ pub(super) struct NextSegment {
 }
 
 impl Log {
-    /// Writes a file beside the segments. A second attempt follows if it vanishes: `rm -r` may take it before the open segment.
-    pub(super) fn write_unless_gone(
-        &self,
-        write: impl Fn(&Path) -> Result<(), LogError>,
-    ) -> Result<(), LogError> {
-        let attempt = || match self.is_gone() {
-            true => Ok(()),
-            false => write(&self.dir).or_else(|error| if self.is_gone() { Ok(()) } else { Err(error) }),
-        };
-        attempt().or_else(|error| if has_vanished(&error) { attempt() } else { Err(error) })
-    }
-
     pub(super) fn look_at_space(&self) -> Option<Space> {
         let (available, total) = crate::system::disk_bytes(&self.dir).filter(|&(_, total)| total > 0)?;
         // A user's quota shows only in a refusal.
@@ -60,9 +44,10 @@ impl Log {
 
     pub(super) fn set_saving(&mut self, saves: bool) -> Result<(), LogError> {
         self.saves_space = saves;
-        if !saves || self.is_gone() {
+        if !saves {
             return Ok(());
         }
+        self.check_name()?;
         self.preallocated = Preallocated::None;
         let _ = preallocation::remove_left(&self.dir); // If this fails, the next start removes it.
         // Not left to the trim, which may wait behind the very snapshot that needs their room.
@@ -74,9 +59,6 @@ impl Log {
 
     /// Removes what no start needs. All records whose write has begun must be durable.
     pub(super) fn trim(&mut self) -> Result<(), LogError> {
-        if self.is_gone() {
-            return Ok(());
-        }
         if self.saves_space {
             self.segment.cut_off_tail().inspect_err(|_| self.is_poisoned = true)?;
         }
@@ -91,7 +73,7 @@ impl Log {
         let bytes = self.options.segment_bytes;
         // The open segment may still have to grow too.
         let has_room = self.space().is_none_or(|space| space.free / 2 >= bytes);
-        self.preallocated = match has_room && !self.is_gone() {
+        self.preallocated = match has_room && self.check_name().is_ok() {
             true => Preallocated::begin(&self.dir, bytes, self.segment.successor_zeros(), &self.spares),
             false => Preallocated::Failed,
         };
@@ -112,7 +94,7 @@ impl Log {
     pub(super) fn roll_over_ahead(&mut self) -> bool {
         if self.next_segment.is_none() && self.writer.is_some() && !self.is_writing && !self.is_poisoned {
             self.note_rolling_over(self.frame.len() + SUMMARY_ROOM_BYTES);
-            if self.rolls_over && !self.is_gone() {
+            if self.rolls_over && self.check_name().is_ok() {
                 let (make, (tell, made)) = (self.rolling_over(), mpsc::channel());
                 self.writer.as_ref().expect("it was there").spawn(Box::new(move || _ = tell.send(make())));
                 self.next_segment = Some(NextSegment { made, ended: None });
@@ -144,19 +126,9 @@ impl Log {
         if self.saves_space {
             options.zero_fill_bytes = options.zero_fill_bytes.min(SAVING_FILL_BYTES);
         }
-        if (self.rolls_over || self.segment.must_grow(bytes)) && self.is_gone() {
-            return self.segment.cut_off_remains();
-        }
         if self.rolls_over {
-            let rolled = self.roll_over().or_else(|error| match has_vanished(&error) && !self.is_gone() {
-                true => self.roll_over(),
-                false => Err(error),
-            });
-            // A directory that was only moved may hold the next segment, whose header a further write here would contradict.
-            if rolled.as_ref().is_err_and(has_vanished) && self.segment.file.is_removed() {
-                return Ok(());
-            }
-            rolled?;
+            self.roll_over()
+                .or_else(|error| if has_vanished(&error) { self.roll_over() } else { Err(error) })?;
         }
         self.segment.fill_ahead(bytes, &options)
     }
@@ -167,6 +139,7 @@ impl Log {
     }
 
     fn roll_over(&mut self) -> Result<(), LogError> {
+        self.check_name()?;
         self.segment.cut_off_remains()?;
         self.rolling_over()().map(|next| self.go_on_in(next))
     }

@@ -109,11 +109,7 @@ fn health(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> 
     let rows = [
         ("has_quorum", quorum, u64::from(verdict.has_quorum())),
         ("stalled", stalled, u64::from(report.stalled.is_some())),
-        (
-            "recovering",
-            recovering,
-            u64::from(report.status.recovery.is_some() && !report.status.is_directory_gone()),
-        ),
+        ("recovering", recovering, u64::from(report.status.recovery.is_some())),
     ];
     gauges(to, None, rows)
 }
@@ -157,11 +153,8 @@ fn groups(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> 
 
 fn disk(report: &Report, sizes: &Sizes, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
     let full = "Whether the server has stopped voting because its disk is full";
-    let gone = "Whether the data directory was removed while the server ran";
-    let rows = [
-        ("disk_full", full, u64::from(report.status.disk_full)),
-        ("data_directory_gone", gone, u64::from(report.status.is_directory_gone())),
-    ];
+    let gone = "Always 0, because a server stops if its data directory is removed";
+    let rows = [("disk_full", full, u64::from(report.status.disk_full)), ("data_directory_gone", gone, 0)];
     gauges(to, None, rows)?;
     let lacking = "The additional disk space that the server needs for its next snapshot";
     let rows = [

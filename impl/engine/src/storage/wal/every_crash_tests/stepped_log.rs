@@ -149,8 +149,8 @@ impl Storage for SteppedLog {
         self.log.save_space(saves)
     }
 
-    fn is_gone(&self) -> bool {
-        self.log.is_gone()
+    fn check_presence(&self) -> Result<(), StorageError> {
+        self.log.check_presence()
     }
 
     fn spawn(&mut self, work: Work) {
