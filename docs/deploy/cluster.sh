@@ -70,6 +70,7 @@ deploy() {
 test_backup() (
     drill=$(mktemp -d drill.XXXXXX) || exit
     printf '%s\n' 'server = 0' 'data = "data"' 'servers = ["127.0.0.1:7999"]' 'insecure = true' >"$drill/0.toml"
+    echo "cluster = $(date +%s)" >>"$drill/0.toml" # Another cluster may have that port, and must ignore the import.
     leasehold init --config "$drill/0.toml" || exit
     leasehold node --config "$drill/0.toml" --log-level error &
     trap 'kill $! && wait $!; rm -r "$drill"' EXIT

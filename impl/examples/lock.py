@@ -10,11 +10,13 @@ also draws a token: a later leader has a higher one, and what the lock protects 
 
 import sys
 import time
+import uuid
 
 import redis
 from redis.exceptions import LockNotOwnedError, WatchError
 
 TERM = 0.5  # seconds that a leader may go without renewing its lock
+PREFIX = f"example-{uuid.uuid4()}/"  # so that this run touches no other key of the store
 
 
 def draw_token(store, lock):
@@ -24,22 +26,19 @@ def draw_token(store, lock):
         if not lock.owned():
             return None
         pipeline.multi()
-        pipeline.incr("token")
+        pipeline.incr(PREFIX + "token")
         try:
             return pipeline.execute()[0]
         except WatchError:
             return None
 
 
-def main(address):
-    host, port = address.rsplit(":", 1)
-    store = redis.Redis(host, int(port))
-
-    with store.lock("door", timeout=10):
+def main(store):
+    with store.lock(PREFIX + "door", timeout=10):
         print("nobody else is at the door")
 
-    ann = store.lock("leader", timeout=TERM)
-    bob = store.lock("leader", timeout=TERM)
+    ann = store.lock(PREFIX + "leader", timeout=TERM)
+    bob = store.lock(PREFIX + "leader", timeout=TERM)
     assert ann.acquire()
     old = draw_token(store, ann)
     assert old and not bob.acquire(blocking=False)
@@ -62,4 +61,9 @@ def main(address):
 
 
 if __name__ == "__main__":
-    main(sys.argv[1] if len(sys.argv) > 1 else "127.0.0.1:6379")
+    host, port = (sys.argv[1] if len(sys.argv) > 1 else "127.0.0.1:6379").rsplit(":", 1)
+    with redis.Redis(host, int(port)) as connection:
+        try:
+            main(connection)
+        finally:
+            connection.delete(PREFIX + "token")  # The locks expire.

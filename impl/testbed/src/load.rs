@@ -227,11 +227,26 @@ pub struct Generator {
 }
 
 impl Generator {
-    /// Opens a session for every client, and makes one update in each. Returns early if `stop` is set.
+    /// [`Self::connect_under`] with the keys `key 0`, `key 1` and so on, for a cluster that serves only the measurement.
     ///
     /// # Errors
     /// If a socket fails, or nobody answers within `timeout`.
     pub fn connect(
+        destination: &Destination,
+        load: &Load,
+        distribution: KeyDistribution,
+        timeout: Duration,
+        stop: &AtomicBool,
+    ) -> Result<Self, LoadError> {
+        Self::connect_under("key ", destination, load, distribution, timeout, stop)
+    }
+
+    /// Opens a session for every client, and makes one update in each. A key is `prefix` and a number. Returns early if `stop` is set.
+    ///
+    /// # Errors
+    /// If a socket fails, or nobody answers within `timeout`.
+    pub fn connect_under(
+        prefix: &str,
         destination: &Destination,
         load: &Load,
         distribution: KeyDistribution,
@@ -249,7 +264,7 @@ impl Generator {
                 destination,
                 load,
                 clients,
-                &keys,
+                (prefix, &keys),
                 &owners,
                 Rng::seeded(rng.next_u64()),
             )?);
@@ -271,8 +286,18 @@ impl Generator {
     ///
     /// # Errors
     /// If a socket fails.
-    pub fn run(self, stop: &AtomicBool, on_begin: impl FnOnce()) -> Result<Measured, LoadError> {
-        measure(self.workers, &self.load, stop, on_begin)
+    pub fn run(&mut self, stop: &AtomicBool, on_begin: impl FnOnce()) -> Result<Measured, LoadError> {
+        measure(&mut self.workers, &self.load, stop, on_begin)
+    }
+
+    /// Waits for the operations that a run has left in flight, so that none is applied later.
+    ///
+    /// # Errors
+    /// If a socket fails, or not all are answered within the timeout given to [`Self::connect`].
+    pub fn finish(mut self) -> Result<(), LoadError> {
+        let (timeout, never) = (self.timeout, AtomicBool::new(false));
+        let answered = in_parallel(&mut self.workers, |worker| worker.await_answers(timeout, &never));
+        answered.into_iter().try_for_each(|all| all?.ok_or(LoadError::NoAnswer(timeout)))
     }
 
     /// Runs exactly `count` operations in a closed loop, and returns when the last has ended. It can be called again with the
@@ -300,7 +325,7 @@ fn in_parallel<T: Send>(workers: &mut [Worker], work: impl Fn(&mut Worker) -> T 
 }
 
 fn measure(
-    workers: Vec<Worker>,
+    workers: &mut [Worker],
     load: &Load,
     stop: &AtomicBool,
     on_begin: impl FnOnce(),
@@ -309,8 +334,10 @@ fn measure(
     let begin = BootClock.now() + millis(20);
     let (from, until) = (begin + span(load.warm_up), begin + span(load.warm_up) + span(load.duration));
     thread::scope(|scope| {
-        let run = |mut worker: Worker| scope.spawn(move || worker.run(begin, from, until, stop));
-        let threads: Vec<_> = workers.into_iter().map(run).collect();
+        let threads: Vec<_> = workers
+            .iter_mut()
+            .map(|worker| scope.spawn(move || worker.run(begin, from, until, stop)))
+            .collect();
         let warm_until = Instant::now() + load.warm_up;
         while Instant::now() < warm_until && !stop.load(Ordering::Relaxed) {
             thread::sleep(LOOK_EVERY.min(warm_until.saturating_duration_since(Instant::now())));

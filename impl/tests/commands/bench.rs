@@ -2,18 +2,24 @@
 
 use std::collections::BTreeSet;
 use std::net::{SocketAddr, UdpSocket};
+use std::process::Stdio;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use crate::support::{Cluster, Ran, Run, SetOnDrop, TIMEOUT, leasehold, report_of, stdout_of, wait_for};
+use crate::support::{
+    Cluster, Ran, Run, Running, SetOnDrop, TIMEOUT, leasehold, report_of, stdout_of, wait_for, wait_until,
+};
 use leasehold::client::Destination;
+use leasehold::client::feed::{Applied, FeedError, Start, Watcher};
 use leasehold::config::{DEFAULT_CLUSTER, DEFAULT_DATAGRAM_BYTES, NodeConfig};
 use leasehold::load::{self, Generator, KeyDistribution, Load, Traced};
+use leasehold::pending::wait;
 use leasehold::spec::{SessionId, Slot};
 use leasehold::testbed::BenchDirectory;
 use leasehold::wire::{Answer, Ask, Request, Response};
 use leasehold_transport::{Origin, Received, Sender, Socket, decode};
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 #[cfg(target_os = "linux")]
@@ -236,14 +242,42 @@ fn csv_is_the_header_of_the_first_release_and_one_line() {
 #[test]
 fn zipf_writes_the_first_of_a_million_keys_and_uniform_does_not() {
     let cluster = Cluster::start();
-    let store = cluster.client().store();
     // Each client makes at least one update. Under Zipf, each of the first three keys gets more than 2 % of them.
     let writes_first_keys = |distribution: &str| {
+        let mut watcher = wait(Watcher::begin(&cluster.client(), b"", Start::Now, None)).unwrap();
         let mut command =
             leasehold("bench --clients 1000 --keys 1000000 --seconds 0.01 --warm-up 0 --config".split(' '));
         stdout_of(command.arg(cluster.client_config_path()).args(["--key-distribution", distribution]));
-        (0..3).all(|key| store.get(format!("key {key}")).wait().unwrap().is_some())
+        cluster.client().store().put("end", distribution).wait().unwrap();
+        let mut written = BTreeSet::new();
+        while !written.contains("end") {
+            let mut note = |applied: Applied| {
+                let keys = applied.effects.into_iter().map(|effect| String::from_utf8(effect.key).unwrap());
+                written.extend(keys.map(|key| key.rsplit('/').next().unwrap().to_owned()));
+                Ok::<_, FeedError>(())
+            };
+            wait(watcher.advance(&mut note)).unwrap();
+        }
+        ["0", "1", "2"].iter().all(|&key| written.contains(key))
     };
     assert!(!writes_first_keys("uniform"));
     assert!(writes_first_keys("zipf"));
+}
+
+#[test]
+fn a_running_cluster_has_only_its_own_keys_after_a_measurement_that_ends_or_is_interrupted() {
+    let cluster = Cluster::of(3).groups(2).start();
+    let store = cluster.client().store();
+    store.put("key 0", "mine").wait().unwrap();
+    for (seconds, code) in [("0.2", 0), ("1000", 130)] {
+        let mut command = leasehold(["bench", "--warm-up", "0", "--seconds", seconds, "--config"]);
+        let mut bench =
+            Running(command.arg(cluster.client_config_path()).stdout(Stdio::null()).spawn().unwrap());
+        if code != 0 {
+            wait_until("it writes", || store.count().wait().unwrap().is_ok_and(|keys| keys > 100));
+            kill_process(Pid::from_child(&bench.0), Signal::INT).unwrap();
+        }
+        assert_eq!(bench.0.wait().unwrap().code(), Some(code));
+        assert_eq!(cluster.run("kv list").stdout, "key 0\tmine\n");
+    }
 }

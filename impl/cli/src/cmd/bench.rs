@@ -1,5 +1,6 @@
 //! `leasehold bench`: measures a cluster's performance and finds its bottleneck.
 
+mod prefix;
 mod report;
 mod usage;
 
@@ -19,6 +20,7 @@ use leasehold_testbed::load::{Generator, KeyDistribution, Load};
 use leasehold_testbed::testbed::{BenchDirectory, LocalServers, free_addresses};
 
 use super::Servers;
+use prefix::Prefix;
 use report::Report;
 use usage::{MemoryWatch, Usage};
 
@@ -36,6 +38,7 @@ Each client runs one operation at a time. Without --rate, it starts the next whe
 With --rate, operations start on a schedule (open loop), and latency includes any wait for a free client.
 All keys are equally likely; `--key-distribution zipf` favours a few, as YCSB does.
 
+In a running cluster it writes only keys with a random prefix, and deletes those when it ends, also after Ctrl-C.
 Local servers keep their data in --data, $LEASEHOLD_BENCH_DATA or the temporary directory. If the temporary directory
 is in memory, where a sync costs nothing, a directory on a disk takes its place.";
 
@@ -116,21 +119,34 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let stop = stop_on_interrupt()?;
     let Some(count) = arguments.servers else {
-        return measure(arguments, &running(arguments)?, &[], None, &stop);
+        return measure_running(arguments, &stop);
     };
     let directory = directory_of(arguments)?;
     let mut own = own_servers(arguments, count, &directory.path)?;
     let measured = own.start().and_then(|()| {
         eprintln!("Server logs are in {}/*.log until the run ends", own.directory().display());
-        measure(arguments, &own.destination()?, &own.process_ids(), Some(&directory), &stop)
+        measure(arguments, &own.destination()?, "key ", &own.process_ids(), Some(&directory), &stop)
     });
     measured.map_err(|failure| own.keep_for(failure))
+}
+
+/// Measures a cluster that has other users, and leaves its keys as they were.
+fn measure_running(arguments: &Arguments, stop: &AtomicBool) -> Result<Exit, Failure> {
+    let destination = running(arguments)?;
+    let prefix = Prefix::draw(&destination)?;
+    eprintln!("Keys have the prefix {} until the run ends", prefix.text);
+    let measured = measure(arguments, &destination, &prefix.text, &[], None, stop);
+    match (measured, prefix.remove()) {
+        (Err(first), Err(second)) => Err(Failure::new(first.exit, format!("{first}; {second}"))),
+        (measured, removed) => removed.and(measured),
+    }
 }
 
 /// Measures a cluster. `own_ids` are the servers' process ids and `directory` holds their data, if the benchmark started them.
 fn measure(
     arguments: &Arguments,
     destination: &Destination,
+    prefix: &str,
     own_ids: &[u32],
     directory: Option<&BenchDirectory>,
     stop: &AtomicBool,
@@ -148,13 +164,16 @@ fn measure(
         Distribution::Uniform => KeyDistribution::Uniform,
         Distribution::Zipf => KeyDistribution::Zipf,
     };
-    let measured =
-        Generator::connect(destination, &load_of(arguments), distribution, FIRST_ANSWER_TIMEOUT, stop)
-            .and_then(|generator| generator.run(stop, on_begin))
+    let load = load_of(arguments);
+    let mut generator =
+        Generator::connect_under(prefix, destination, &load, distribution, FIRST_ANSWER_TIMEOUT, stop)
             .map_err(Failure::runtime)?;
+    let measured = generator.run(stop, on_begin).map_err(Failure::runtime)?;
     let (before, watch) = begun.expect("the load has begun");
     let memory = watch.end();
     let after = Sample::take(destination, own_ids);
+    // Before the report, whose output may fail. Nothing is deleted from local servers.
+    let finished = if own_ids.is_empty() { generator.finish() } else { Ok(()) };
     let report = Report::new(arguments, destination, &measured, [&before, &after], &memory, directory);
     if arguments.json {
         print(&report.object(arguments))?;
@@ -163,6 +182,9 @@ fn measure(
     } else {
         print(&report.text())?;
     }
+    finished.map_err(|error| {
+        Failure::runtime(format!("keys with the prefix {prefix} may still be written: {error}"))
+    })?;
     Ok(if stop.load(Ordering::Relaxed) { Exit::Interrupted } else { Exit::Done })
 }
 
