@@ -126,7 +126,7 @@ fn redis_benchmark_and_ioredis_see_no_error_while_the_leader_is_killed() {
 fn caches_sessions_and_locks_of_python_work_unchanged() {
     let (cluster, ports) = start_with(|_, _| (false, "groups = 3".into()));
     let libraries = "redlock-py==1.0.8 django==5.2.20 flask==3.1.3 flask-session==0.8.0 flask-caching==2.5.1 \
-                     dogpile.cache==1.5.0 aiocache==0.12.3";
+                     dogpile.cache==1.5.0 aiocache==0.12.3 django-redis==7.0.0 pottery==3.0.1";
     run(&cluster, &format!("{PIP} {REDIS_PY} {libraries}"));
     println!("{}", run(&cluster, &format!("{PYTHON} tests/store/redis_clients/libraries.py {}", ports[1])));
 }

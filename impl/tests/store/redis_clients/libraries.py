@@ -2,18 +2,23 @@
 
 import asyncio
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 import aiocache
 import dogpile.cache
 import flask
 import flask_caching
 import flask_session
+import pottery
 import redis
 import redlock
 from django.conf import settings
+from django.core.cache import caches
 
 port = int(sys.argv[1])
 url, store = f"redis://127.0.0.1:{port}/0", redis.Redis(port=port)
+backends = {"default": "django.core.cache.backends.redis.RedisCache", "django-redis": "django_redis.cache.RedisCache"}
+settings.configure(CACHES={name: {"BACKEND": backend, "LOCATION": url} for name, backend in backends.items()})
 
 
 def redis_py():
@@ -77,9 +82,7 @@ def aio_cache():
 
 
 def django_cache():
-    settings.configure(CACHES={"default": {"BACKEND": "django.core.cache.backends.redis.RedisCache", "LOCATION": url}})
-    from django.core.cache import cache
-
+    cache = caches["default"]
     cache.set_many({"a": 1, "b": [2]}, 60)
     assert cache.incr("a") == 2 and not cache.add("a", 0) and cache.touch("b", 100)
     assert cache.get_many(["a", "b"]) == {"a": 2, "b": [2]}
@@ -87,6 +90,37 @@ def django_cache():
     assert store.dbsize() == 0
 
 
-for use in (redis_py, redlock_py, flask_sessions, flask_cache, dogpile_cache, aio_cache, django_cache):
+def django_redis():
+    cache = caches["django-redis"]
+    cache.set("hits", 0, 100)
+    with ThreadPoolExecutor(8) as pool:
+        for options in ({}, {"ignore_key_check": True}):
+            before = cache.get("hits")
+            sums = pool.map(lambda _: cache.incr("hits", **options), range(200))
+            assert sorted(sums) == list(range(before + 1, before + 201))
+    assert cache.decr("hits", 401) == -1 and 0 < cache.ttl("hits") <= 100
+    try:
+        cache.incr("missing")
+        raise AssertionError("a missing key was counted")
+    except ValueError:
+        assert cache.incr("missing", 3, ignore_key_check=True) == 3
+    cache.set("big", 2**63 - 1)
+    assert [cache.incr("big") for _ in range(2)] == [2**63, 2**63 + 1]
+
+
+def pottery_lock():
+    ann, bob = (pottery.Redlock(key="pottery", masters={store}, auto_release_time=60) for _ in range(2))
+    assert not ann.locked() and ann.acquire() and not bob.acquire(blocking=False)
+    assert 0 < ann.locked() <= 60 and not bob.locked()
+    store.expire(ann.key, 10)
+    ann.extend()
+    assert ann.locked() > 10
+    ann.release()
+    assert not ann.locked() and bob.acquire(blocking=False)
+    bob.release()
+
+
+caching = (flask_cache, dogpile_cache, aio_cache, django_cache, django_redis)
+for use in (redis_py, redlock_py, pottery_lock, flask_sessions, *caching):
     use()
     print("works:", use.__name__)

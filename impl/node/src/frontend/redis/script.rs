@@ -1,13 +1,14 @@
-//! The scripts of lock recipes. There is no Lua here, but redis-py and others release and renew locks with a few fixed scripts,
-//! each of which maps to one step on the store.
+//! The scripts of locks and counters. There is no Lua here, but redis-py and others use a few fixed scripts, each of which maps to one
+//! step on the store.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
 
-use leasehold_store::kv::{Action, Condition, Lifetime, Step};
+use leasehold_store::kv::{Action, Condition, Entry, Lifetime, Outcome, Step};
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 
-use super::resp::{Arguments, Frame, array, bulk, is, number};
+use super::resp::{Arguments, Frame, array, bulk, count, is, number};
+use super::strings::add_if;
 use super::table::unknown_subcommand;
 use super::task::{Failure, Task, integer, successes, take, wrong_arity};
 
@@ -17,7 +18,7 @@ static LOADED: Mutex<VecDeque<(String, Script)>> = Mutex::new(VecDeque::new());
 const LOADED_MAX: usize = 256;
 const HASH_DIGITS: usize = 40;
 
-/// A script's action on the key, taken if its value equals the first argument.
+/// A script's action on its key. That of a lock is taken if the value equals the first argument.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Script {
     Release,
@@ -25,6 +26,12 @@ enum Script {
     Extend,
     /// Sets the time to live to the second argument, in milliseconds.
     Renew,
+    /// Tells a lock's time to live, in milliseconds.
+    TimeLeft,
+    /// Adds the first argument to a counter.
+    Add,
+    /// As `Add`, but answers null if there is no such key.
+    AddIfExists,
 }
 
 /// The SHA-1 hashes by which clients call redis-py's scripts.
@@ -35,7 +42,7 @@ const NAMES: [(&[u8], Script); 3] = [
 ];
 
 /// The scripts, with whitespace removed and quotes normalised.
-const TEXTS: [(&str, Script); 6] = [
+const TEXTS: [(&str, Script); 9] = [
     // From Redis' documentation; many clients use it.
     (
         "ifredis.call('get',keys[1])==argv[1]thenreturnredis.call('del',keys[1])elsereturn0end",
@@ -65,6 +72,17 @@ const TEXTS: [(&str, Script); 6] = [
          localnewttl=argv[2]ifargv[3]=='0'thennewttl=argv[2]+expirationendredis.call('pexpire',keys[1],newttl)return1",
         Script::Extend,
     ),
+    // From pottery.
+    (
+        "ifredis.call('get',keys[1])==argv[1]thenlocalpttl=redis.call('pttl',keys[1])return(pttl>0)andpttlor0elsereturn0end",
+        Script::TimeLeft,
+    ),
+    // From django-redis.
+    ("returnredis.call('incrby',keys[1],argv[1])", Script::Add),
+    (
+        "localexists=redis.call('exists',keys[1])if(exists==1)thenreturnredis.call('incrby',keys[1],argv[1])elsereturnfalseend",
+        Script::AddIfExists,
+    ),
 ];
 
 /// Recognises a script, and remembers its hash. Returns both.
@@ -74,7 +92,7 @@ fn load(text: &[u8]) -> Result<(String, Script), Failure> {
     let plain = plain.replace("iftonumber(newttl)<=0thenreturn1end", "");
     let Some(&(_, script)) = TEXTS.iter().find(|(known, _)| *known == plain) else {
         return Err(Failure::Rejected(
-            "ERR Lua is not supported, and this is none of the lock scripts that Leasehold recognises. Use SET or \
+            "ERR Lua is not supported, and this is none of the scripts that Leasehold recognises. Use SET or \
              DELEX with IFEQ, or MULTI with WATCH"
                 .into(),
         ));
@@ -111,10 +129,12 @@ pub(super) fn eval(name: &str, mut words: Arguments) -> Result<Task, Failure> {
     }
     let script = if name == "evalsha" { of_hash(&asked).ok_or(NO_SCRIPT)? } else { load(&asked)?.1 };
     if keys != 1 || arguments.len() < 2 {
-        return Err(Failure::Rejected("ERR this lock script takes one key, and the lock's token".into()));
+        return Err(Failure::Rejected(
+            "ERR this script takes one key, and a lock's token or an increment".into(),
+        ));
     }
     let more = arguments.split_off(2);
-    let [key, token] = take(arguments, name)?;
+    let [key, argument] = take(arguments, name)?;
     let time = || {
         let time = more.first().and_then(|time| u64::try_from(integer(time).ok()?).ok());
         let refused = || Failure::Rejected("ERR this lock script takes a time of at least 1 ms".into());
@@ -126,8 +146,18 @@ pub(super) fn eval(name: &str, mut words: Arguments) -> Result<Task, Failure> {
             Action::Live(Lifetime::MillisMore(time()?))
         }
         Script::Extend | Script::Renew => Action::Live(Lifetime::Millis(time()?)),
+        Script::TimeLeft => {
+            let look = Step::new(key, Action::Look).only_if(Condition::Equals(argument));
+            return Ok(Task { tells_lifetime: true, ..Task::new([look], time_left) });
+        }
+        Script::Add => return Ok(add_if(Condition::Always, key, integer(&argument)?)),
+        Script::AddIfExists => return Ok(add_if(Condition::Exists, key, integer(&argument)?)),
     };
-    Ok(Task::new([Step::new(key, action).only_if(Condition::Equals(token))], successes))
+    Ok(Task::new([Step::new(key, action).only_if(Condition::Equals(argument))], successes))
+}
+
+fn time_left(outcomes: &mut [Outcome]) -> Frame {
+    count(if let [Outcome::Found(Entry { lives_ms: Some(millis), .. })] = outcomes { *millis } else { 0 })
 }
 
 /// SCRIPT.

@@ -87,10 +87,16 @@ fn after_get(step: Step) -> Task {
 }
 
 fn add(key: Vec<u8>, by: i64) -> Task {
+    add_if(Condition::Always, key, by)
+}
+
+/// INCRBY, whose reply is null if the condition does not hold.
+pub(super) fn add_if(condition: Condition, key: Vec<u8>, by: i64) -> Task {
     // The store has one outcome for both failures. The value tells them apart.
-    let steps = [Step::new(key.clone(), Action::Add(by)), Step::new(key, Action::Get)];
+    let steps = [Step::new(key.clone(), Action::Add(by)).only_if(condition), Step::new(key, Action::Get)];
     Task::new(steps, |outcomes| match outcomes {
         [Outcome::Number(sum), _] => number(*sum),
+        [Outcome::Unmet, _] => Frame::Null,
         [_, Outcome::Found(entry)] if parse_integer(&entry.value).is_some() => {
             error("ERR increment or decrement would overflow")
         }

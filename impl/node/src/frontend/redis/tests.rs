@@ -308,7 +308,7 @@ fn passwords_are_found_wherever_they_are_given() {
 }
 
 #[test]
-fn the_scripts_of_locks_are_understood_and_no_others() {
+fn the_scripts_of_locks_and_counters_are_understood_and_no_others() {
     let (mut server, mut session) = (Server::default(), session());
     let mut eval = |server: &mut Server, script: &str, arguments: &str| {
         let arguments = arguments.split(' ').map(|word| word.as_bytes().to_vec());
@@ -319,6 +319,17 @@ fn the_scripts_of_locks_are_understood_and_no_others() {
         return redis.call("DEL", KEYS[1]) else return 0 end"#;
     let mut other = Session::new(8, Arc::default());
     server.say(&mut other, "SET lock ann PX 100");
+    let time_left = "if redis.call('get', KEYS[1]) == ARGV[1] then local pttl = redis.call('pttl', KEYS[1])
+        return (pttl > 0) and pttl or 0 else return 0 end";
+    let left = ["1 lock ann", "1 lock bob", "1 free ann"].map(|it| eval(&mut server, time_left, it));
+    assert_eq!(left, [":100", ":0", ":0"]);
+    let add = "return redis.call('INCRBY', KEYS[1], ARGV[1])";
+    let add_if_exists = format!(
+        "local exists = redis.call('EXISTS', KEYS[1]) if (exists == 1) then {add} else return false end"
+    );
+    assert_eq!(eval(&mut server, &add_if_exists, "1 hits 5"), server.say(&mut other, "GET hits"));
+    assert_eq!(eval(&mut server, add, "1 hits 5"), ":5");
+    assert_eq!(eval(&mut server, &add_if_exists, "1 hits -7"), ":-2");
     assert_eq!(eval(&mut server, release, "1 lock bob"), ":0");
     assert_eq!(eval(&mut server, release, "1 lock ann"), ":1");
     for arguments in ["0", "1 lock ann"] {
