@@ -39,3 +39,12 @@ fn status_names_a_voter_that_has_missed_a_new_member() {
         status().contains("server 0 has missed that server 3 became a member")
     });
 }
+
+#[test]
+fn one_server_is_no_evidence_that_the_cluster_works() {
+    let mut cluster = Cluster::start();
+    put(&cluster.client(), 0);
+    (1..3).for_each(|server| cluster.kill(server));
+    let status = leasehold(["status", "--servers", &cluster.address(0).to_string()]).run();
+    status.assert_says(14, &["only 1 of 3 servers asked"]);
+}

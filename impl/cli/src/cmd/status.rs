@@ -34,8 +34,8 @@ The first line says whether the cluster works, in all its groups. It is based on
 `all well` means that every voter of every group is up, has caught up and hears all others: of three or more, any one may be
 stopped now.
 
-Exit codes: 0 writes are answered, too few servers were named to tell, or --watch was stopped · 1 writes wait in some group, or no
-server answered";
+Exit codes: 0 writes are answered in every group, or --watch was stopped · 1 writes wait in some group, or no server answered ·
+14 too few servers were named to tell";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
@@ -66,7 +66,11 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     let look = Look::take(&found, timeout)?;
     let text = if arguments.json { look.object().to_string() } else { look.text() };
     print(&text)?;
-    Ok(if look.verdict.health() == Health::Waiting { Exit::Runtime } else { Exit::Done })
+    Ok(match look.verdict.health() {
+        Health::Well | Health::Impaired => Exit::Done,
+        Health::Waiting => Exit::Runtime,
+        Health::Unknown => Exit::Incomplete,
+    })
 }
 
 /// Polls until Ctrl-C, or until standard output is closed.
