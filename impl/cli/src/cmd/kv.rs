@@ -57,8 +57,8 @@ The field `change` says what happened to `key`:
 
 `slot` and `group` give the position in the log. `revision` and `ttl_left_ms` describe the key. Other fields repeat the request.
 
-A marker of --moments has the cut's slots in `moment`; `simultaneous` says whether they were all the latest at once. More than
-4 MiB of changes in one group are printed without waiting for a cut.";
+A marker of --moments has the cut's slots in `moment`: the store really had that state. More than 4 MiB of changes in one group
+are printed without waiting for a cut. With a read-only key, the watch fails if several groups are written without a gap.";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]

@@ -63,13 +63,6 @@ fn write(
     for group in &export.left_out {
         eprintln!("warning: group {group} does not answer. It has no keys, and is left out");
     }
-    let needs = if export.left_out.is_empty() { "write access" } else { "a majority in every group" };
-    let apart = match export.is_one_moment {
-        true => String::new(),
-        false => format!(
-            ", each group at a slightly different time: no transaction is split, but a single point in time needs {needs}"
-        ),
-    };
     let (mut lines, mut count, mut summary) = (Lines::new(out), 0_u64, None);
     if format == Format::Backup {
         let (begun, first_line) = Summary::begin(export.revision, export.slots.values().copied().collect());
@@ -89,5 +82,5 @@ fn write(
         lines.push(&summary.last_line()).map_err(&failed)?;
     }
     lines.finish().map_err(failed)?;
-    Ok(format!("{count} keys as of slot {}{apart}", slots.join(", ")))
+    Ok(format!("{count} keys as of slot {}", slots.join(", ")))
 }

@@ -1,8 +1,8 @@
-//! Brings a feed to a consistent cut: slots at which no transaction and no move is half done.
+//! Brings a feed to a consistent cut: slots whose state the store really had, with no transaction and no move half done.
 //!
 //! With one group any slot is a cut. Several are frozen for a moment, which gives slots that were all the latest at once. A client
-//! that may not write, or finds nobody writing, instead reads on in each group that lacks its part of a transaction. That cut is
-//! a state that the store really had if no group was written since; otherwise independent writes may be seen out of order.
+//! that may not write, or finds nobody writing, instead reads on in each group that lacks its part of a transaction. That counts only
+//! if at most one group was written meanwhile, because independent writes might otherwise be seen out of order.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -13,15 +13,14 @@ use spec::shard::TransactionId;
 use super::error::FeedError;
 use super::merge::Merge;
 use super::start::{Slots, ask};
-use crate::client::ClientError;
 use crate::client::store::Frozen;
+use crate::client::{ClientError, span};
 use crate::kv::effect::Applied;
 use crate::kv::router::Groups;
 use crate::kv::{Question, Reply};
 
-const ATTEMPTS_MAX: u32 = 20;
-/// The attempt from which a client that may not freeze is content with a cut that is not simultaneous.
-const CONTENT_FROM: u32 = 2;
+/// A client that cannot freeze goes on for its timeout too, because it can only wait for a gap between the writes.
+const ATTEMPTS: u32 = 20;
 /// How many slots one attempt reads on, before it takes transactions to overlap without end.
 const SLOTS_MAX: u32 = 20_000;
 /// How often to ask whether transactions have ended.
@@ -36,32 +35,33 @@ pub(super) struct Cutter {
 }
 
 impl Cutter {
-    /// Gives `sink` everything up to a cut that is later than the call. Returns whether the cut is simultaneous.
+    /// Gives `sink` everything up to a state that the store had during the call.
     pub(super) async fn reach<E: From<FeedError>>(
         &mut self,
         merge: &mut Merge,
         sink: &mut impl FnMut(Applied) -> Result<(), E>,
-    ) -> Result<bool, E> {
-        for attempt in 0..ATTEMPTS_MAX {
+    ) -> Result<(), E> {
+        let deadline = merge.client().now().await + span(merge.client().timeout());
+        for attempt in 0.. {
+            if attempt >= ATTEMPTS && (!self.cannot_freeze || merge.client().now().await >= deadline) {
+                break;
+            }
             merge.catch_up(sink).await?;
             if merge.slots().len() == 1 {
-                return Ok(true);
+                return Ok(());
             }
-            let writes = merge.writes();
+            merge.forget_writes();
             merge.catch_up(sink).await?;
-            if (self.cannot_freeze || merge.writes() == writes)
+            if (self.cannot_freeze || !merge.has_writes())
                 && self.complete_transactions(merge, sink).await?
+                && merge.is_real().await?
             {
-                let is_simultaneous = merge.is_still().await?;
-                if is_simultaneous || (self.cannot_freeze && attempt >= CONTENT_FROM) {
-                    return Ok(is_simultaneous);
-                }
+                return Ok(());
             }
             let Some(frozen) = self.freeze(merge).await? else { continue };
             let cut = frozen.slots().clone();
             if merge.client().store().thaw(frozen).await.map_err(FeedError::from)? {
-                follow_to(merge, &cut, sink).await?;
-                return Ok(true);
+                return follow_to(merge, &cut, sink).await;
             }
         }
         Err(FeedError::TooBusy.into())

@@ -45,8 +45,8 @@ pub(super) struct Merge {
     split: BTreeMap<TransactionId, PartialCommit>,
     /// For a group whose next slot brings partitions, and their old group: how far that one's log went when the slot was known.
     sources: BTreeMap<(GroupId, GroupId), Slot>,
-    /// How many of the slots so far have changed the store.
-    writes: u64,
+    /// The groups whose slots have changed the store since [`Self::forget_writes`].
+    written: BTreeSet<GroupId>,
 }
 
 impl Merge {
@@ -66,7 +66,7 @@ impl Merge {
             silent,
             split: BTreeMap::new(),
             sources: BTreeMap::new(),
-            writes: 0,
+            written: BTreeSet::new(),
         };
         slots.into_iter().for_each(|(group, slot)| merge.add(group, slot));
         merge.retired = &removed | &merge.silent;
@@ -90,8 +90,13 @@ impl Merge {
         &self.silent
     }
 
-    pub(super) fn writes(&self) -> u64 {
-        self.writes
+    pub(super) fn has_writes(&self) -> bool {
+        !self.written.is_empty()
+    }
+
+    /// Call it right after a [catch-up](Self::catch_up), and catch up once more before [`Self::is_real`].
+    pub(super) fn forget_writes(&mut self) {
+        self.written.clear();
     }
 
     /// The last slot that was passed in each group.
@@ -265,7 +270,7 @@ impl Merge {
 
     fn take(&mut self, group: GroupId) -> Option<Applied> {
         let applied = self.feeds.get_mut(&group)?.take()?;
-        self.writes += u64::from(applied.has_writes());
+        self.written.extend(applied.has_writes().then_some(group));
         if let Some(Commit { id, others, .. }) = &applied.commit {
             self.sources.retain(|&(waiting, _), _| waiting != group);
             let split = self.split.entry(*id).or_default();
@@ -315,13 +320,18 @@ impl Merge {
         None
     }
 
-    /// Whether the store was unchanged from the slots that were passed until the call. Then it really had their state.
-    pub(super) async fn is_still(&mut self) -> Result<bool, FeedError> {
+    /// Whether the store really had the state of the slots that were passed. It had if no group has changed since, or if all groups
+    /// but one were unchanged from [`Self::forget_writes`] until the call.
+    pub(super) async fn is_real(&mut self) -> Result<bool, FeedError> {
+        let mut changed = self.written.clone();
         for (group, now) in self.now(self.feeds.keys().copied().collect()).await? {
             let Some(feed) = self.feeds.get_mut(&group) else { continue };
             let is_news = |it: &Applied| it.slot <= now && (it.has_writes() || it.regroup.is_some());
             if !feed.look_ahead(now).await? || feed.ahead().any(is_news) {
-                return Ok(false);
+                changed.insert(group);
+                if changed.len() > 1 {
+                    return Ok(false);
+                }
             }
         }
         Ok(true)

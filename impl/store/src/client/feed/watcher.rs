@@ -31,16 +31,15 @@ pub struct Watcher {
     moments: Option<(Duration, LocalTime)>,
 }
 
-/// A point in a watch at which no transaction is half reported.
+/// A point in a watch at which it has reported a state that the store really had.
+///
+/// Busy groups are paused for it, which does not stop time. So the state may still have a key that expired during the pause.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Moment {
     /// The last slot that was reported of each group.
     pub slots: BTreeMap<GroupId, Slot>,
-    /// Whether the store really had this state. If not, the groups are seen at slightly different times: that happens if they are
-    /// being written and the client's key may only read, so that it cannot pause them.
-    ///
-    /// A pause does not stop time. So the state may still have a key that expired while the groups were being paused.
+    /// Always true. A watch that finds no such point fails with [`FeedError::TooBusy`].
     pub is_simultaneous: bool,
 }
 
@@ -97,7 +96,7 @@ impl Watcher {
             if waited >= span(every) {
                 let reached = self.cutter.reach(&mut self.merge, sink).await;
                 self.moments = Some((every, self.merge.client().now().await));
-                return Ok(Some(Moment { is_simultaneous: reached?, slots: self.merge.slots() }));
+                return reached.map(|()| Some(Moment { is_simultaneous: true, slots: self.merge.slots() }));
             }
             rest = every.saturating_sub(to_duration(waited)).min(WAIT_MAX);
         }

@@ -192,30 +192,6 @@ impl History {
         (index..self.writes(key).len()).find(|&index| self.fits(key, index, value, Sees::Lingering))
     }
 
-    /// Checks that each key has a value that it had from `since` on, and that no commit is split.
-    ///
-    /// Values repeat, so it takes the earliest write that fits, and a later one whenever another key's commits demand that.
-    pub(crate) fn had_cut(&self, found: &Found, since: Version) -> Result<(), String> {
-        let mut demands: Vec<_> = found.keys().map(|key| (key, since)).collect();
-        let mut reached = BTreeMap::new();
-        while let Some((key, version)) = demands.pop() {
-            let (least, before) = (self.index_at(key, version), reached.get(key).copied());
-            if before.is_some_and(|index| index >= least) {
-                continue;
-            }
-            let index = self.find(key, least, &found[key]).ok_or_else(|| {
-                let value = show_value(found[key].as_deref());
-                format!("{} has the stale value {value}: it was overwritten in version {version}, but other keys were read at that version or later", show(key))
-            })?;
-            reached.insert(key, index);
-            for Write { version, .. } in &self.writes(key)[before.map_or(0, |index| index + 1)..=index] {
-                let others = self.keys_of(*version).iter().filter(|&other| found.contains_key(other));
-                demands.extend(others.map(|other| (other, *version)));
-            }
-        }
-        Ok(())
-    }
-
     /// Checks that the store had so many keys at some version from `since` on.
     pub(crate) fn had_count(&self, count: u64, since: Version) -> Result<(), String> {
         let bounds = |version| {
@@ -257,20 +233,19 @@ mod tests {
     }
 
     #[test]
-    fn a_state_must_be_of_one_version_and_a_cut_must_split_no_commit() {
+    fn a_state_must_be_of_one_version() {
         let history = history(&["11 ", "  2", "-3 ", "4  "]);
-        for (found, since, is_state, is_cut) in [
-            ("112", 0, true, true),
-            ("112", 3, false, false),
-            ("--2", 0, false, true),
-            ("-32", 0, true, true),
-            ("-12", 0, false, false),
-            ("412", 0, false, false),
-            ("43-", 1, false, true),
-            ("1-2", 0, false, false),
+        for (found, since, is_state) in [
+            ("112", 0, true),
+            ("112", 3, false),
+            ("--2", 0, false),
+            ("-32", 0, true),
+            ("-12", 0, false),
+            ("412", 0, false),
+            ("43-", 1, false),
+            ("1-2", 0, false),
         ] {
             assert_eq!(history.had(&state(found), since, Sees::Live).is_ok(), is_state, "{found}");
-            assert_eq!(history.had_cut(&state(found), since).is_ok(), is_cut, "{found}");
         }
         assert_eq!([0, 1, 2, 3].map(|count| history.had_count(count, 2).is_ok()), [false, false, true, true]);
     }

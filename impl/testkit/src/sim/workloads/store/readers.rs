@@ -86,22 +86,21 @@ pub(super) async fn export(client: Client, context: Rc<Context>) -> bool {
     let (since, revision) = (context.version(), context.reference.borrow().history.highest_revision());
     let (prefix, mut pairs) = (some_prefix(&mut context.rng()), Vec::new());
     let exported = feed::export(&client, prefix, Vec::new()).await.and_then(|export| {
-        let claims = (export.is_one_moment, export.revision);
+        let bound = export.revision;
         let keep = |(key, value, _)| {
             pairs.push((key, value));
             Ok::<_, FeedError>(())
         };
-        export.for_each(keep).map(|()| claims)
+        export.for_each(keep).map(|()| bound)
     });
     let history = &context.reference.borrow().history;
     let checked = match &exported {
-        Ok((_, bound)) if *bound < revision => {
+        Ok(bound) if *bound < revision => {
             Err(format!("it gives {bound} as the highest revision, but contains revision {revision}"))
         }
-        Ok((true, _)) => history
+        Ok(_) => history
             .whole(prefix, pairs)
             .and_then(|found| history.had(&found, since, Sees::FrozenAfter(since))),
-        Ok((false, _)) => history.whole(prefix, pairs).and_then(|found| history.had_cut(&found, since)),
         Err(error) => may_happen(error),
     };
     context.check(format_args!("an export of {}", show(prefix)), checked);
