@@ -65,12 +65,11 @@
 //!
 //! - an update that was acknowledged is on the disks of a quorum, and never lost;
 //! - an update is applied at most once, however often its client has to send it;
-//! - a read reflects every update that was acknowledged before it began. The leader answers reads alone
-//!   while it holds a lease, and asks a quorum otherwise;
+//! - a read reflects every update that was acknowledged before it began. A quorum confirms each read;
 //! - a client that has no answer in time is told that the outcome is *unknown*, never that it failed.
 //!
-//! Agreement rests on no clock. Reads under a lease rest on the clocks' rates only, within
-//! [`drift_ppm`](NodeConfig::drift_ppm).
+//! None of this rests on a clock. With [`lease_reads`](NodeConfig::lease_reads) the leader answers reads alone, and
+//! those rest on the clocks' rates, within [`drift_ppm`](NodeConfig::drift_ppm).
 //!
 //! # The key-value store
 //!

@@ -12,8 +12,8 @@
 //! - Keys, congestion control and long messages. Here a datagram's source address is believed.
 //! - A log that survives a failed sync. Here the server ends, but its next start syncs the same file again and trusts what it reads.
 //!   That sync may succeed without the data, so a vote that is repeated then can be lost in a power failure.
-//! - A clock that counts while the computer sleeps. [`Instant`] may not, so a leader that was suspended can serve
-//!   stale reads. Updates are safe whatever the clocks do.
+//! - A clock that counts while the computer sleeps. [`Instant`] may not, so this server uses no lease reads: a quorum
+//!   confirms each read. Reads and updates are then safe whatever the clocks do.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -180,7 +180,7 @@ impl<R: Rules> Server<R> {
                 };
                 send(&self.socket, client, &Datagram::Reply(tag, outcome, result.cloned().flatten()))?;
             }
-            // Only the leader serves reads. While it holds the lease, it asks nobody.
+            // Only the leader serves reads, once a quorum has confirmed its view.
             Effect::Deliver(Delivery::Serve(tag)) => {
                 let Some((client, key)) = self.readers.remove(&tag) else { return Ok(()) };
                 let value = self.store.get(&key).cloned();

@@ -35,7 +35,7 @@ pub(crate) fn three() -> Config {
 
 /// The same with a lease of 8 that is granted for 12.
 pub(crate) fn with_leases() -> Config {
-    Config { grant_term: Span(12), ..Config::new(ME, 3, Span(8)) }
+    Config { grant_term: Span(12), lease_reads: true, ..Config::new(ME, 3, Span(8)) }
 }
 
 /// A server that starts with an empty disk.

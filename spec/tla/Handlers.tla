@@ -471,7 +471,7 @@ OnRelease(n, m) ==
     THEN Done([n EXCEPT !.grant.until = Min(@, 0)])
     ELSE Done(n)
 
-\* Whether a read that arrives now would be served at once.
+\* Whether a read that arrives now would be served at once, with lease reads on.
 Readable(n) == Holds(n) /\ MayServeRead(n.applied, n.lead.reported)
 
 -----------------------------------------------------------------------------

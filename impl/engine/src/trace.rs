@@ -10,10 +10,10 @@
 pub mod deeds;
 #[doc(hidden)]
 pub mod files;
-mod format_11;
 mod format_6;
 #[doc(hidden)]
 pub mod judge;
+mod older_fields;
 mod recorder;
 #[doc(hidden)]
 pub mod replay;

@@ -1,6 +1,6 @@
 //! When a leader that is refused stays, and when it gives way. `proof/stability.machine` proves that a timely quorum keeps its leader.
 //!
-//! A lease says that the leader may serve reads, so it ends with the view and with each change of doubts. The grants behind the lease
+//! A lease may serve reads, so it ends with the view and with each change of doubts. The grants behind the lease
 //! outlast both, and keep their quorum from electing anybody else. For that long the quorum is *bound* to the leader.
 
 use crate::paxos::participation::Cause;

@@ -26,7 +26,7 @@ pub enum Guard {
     Choose(Slot),
     /// The server leads this view, whose epoch has ended.
     InEpoch(View),
-    /// A read was served without a lease or a confirmed view, or before the reported slots were applied.
+    /// A read was served with neither a confirmed view nor a lease for reads, or before the reported slots were applied.
     Serve,
 }
 
@@ -40,7 +40,7 @@ pub struct Allowed {
     chosen: Slot,
     /// A leader's view, its reported slots, and the round after which its oldest waiting read has arrived.
     led: Option<(View, Slot, u64)>,
-    /// The end of its lease, and its latest confirmed round.
+    /// The end of its lease if that serves reads, and its latest confirmed round.
     lease: (Option<LocalTime>, u64),
 }
 
@@ -51,7 +51,9 @@ impl Allowed {
         let own = if let Role::Leading(own) = &replica.role { Some(own) } else { None };
         let led =
             own.map(|it| (it.view, it.reported, it.reads.front().map_or(u64::MAX, |it| it.after_round)));
-        let lease = own.map_or((None, 0), |it| (it.lease.until, it.lease.confirmed));
+        let lease = own.map_or((None, 0), |it| {
+            (it.lease.until.filter(|_| replica.config.lease_reads), it.lease.confirmed)
+        });
         Self { promised, committed, told: Slot::LAST, chosen: committed, led, lease }
     }
 

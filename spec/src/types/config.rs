@@ -10,9 +10,13 @@ use crate::types::membership::{Epoch, Membership};
 use crate::types::time::Span;
 use crate::types::view::{SERVERS_MAX, ServerId, ServerSet};
 
-/// One server's configuration. All servers of a group agree on everything but `me`.
+/// One server's configuration. All servers of a group agree on everything but `me` and `lease_reads`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Config {
+    /// Whether a leader with a lease answers reads alone. Reads then rest on the clocks' rates. By default a quorum confirms each read.
+    // First, because that is where the reader of older traces inserts it.
+    #[serde(default)]
+    pub lease_reads: bool,
     /// This server (`myServerId`).
     pub me: ServerId,
     /// How many servers founded the group (`N`).
@@ -71,6 +75,7 @@ impl Config {
         let majority = servers / 2 + 1;
         let margin = Span(lease_term.0 / 20);
         Self {
+            lease_reads: false,
             me,
             servers,
             joins: false,

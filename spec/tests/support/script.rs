@@ -321,6 +321,13 @@ fn config(servers: u8, options: &[&str]) -> Result<Config, Fault> {
             }
             "lease" => config.lease_term = Span(number(value)?),
             "grant" => config.grant_term = Span(number(value)?),
+            "reads" => {
+                config.lease_reads = match *value {
+                    "lease" => true,
+                    "quorum" => false,
+                    _ => return Err("reads are by lease or by quorum".into()),
+                };
+            }
             "window" => config.window = number(value)?,
             "ahead" => config.slots_ahead_max = number(value)?,
             "catch-up" => config.catch_up_max = number(value)?,

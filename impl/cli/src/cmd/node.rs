@@ -36,7 +36,8 @@ A configuration file:
   # optional, shown with their defaults:
   founders = 3                # how many of `servers` founded the cluster (default: all); see `leasehold members`
   cluster = 1                 # datagrams of another cluster are dropped
-  lease_ms = 250              # 0: no leases, every read asks a quorum
+  lease_ms = 250              # how long a leader keeps others from being elected; 0: no leases
+  lease_reads = false         # true: the leader answers reads alone, and trusts the clocks
   renew_ms = 83               # how often the leader renews its lease; a third of lease_ms
   drift_ppm = 10000           # how much faster one clock may run than another
   groups = 1                  # initial number of Paxos groups; do not edit once there is data

@@ -10,12 +10,12 @@ use std::sync::{Arc, Mutex};
 use serde::de::DeserializeOwned;
 use thiserror::Error;
 
-use super::{Origin, format_11, shorten};
+use super::{Origin, older_fields, shorten};
 use crate::private;
 
 /// The format's version. Version and magic number are read before anything else.
-pub(super) const FORMAT: u8 = 13;
-/// The oldest format that is read. Each has [other handlers](super::rules), and 12 has a [longer state](format_11).
+pub(super) const FORMAT: u8 = 14;
+/// The oldest format that is read. Each has [other handlers](super::rules), and some [lack fields](older_fields).
 const FORMAT_OLDEST: u8 = 6;
 const MAGIC: [u8; 7] = *b"LEASTRC";
 /// Length and checksum of a frame.
@@ -242,8 +242,8 @@ impl<'a> Frames<'a> {
         }
         let is_origin =
             body.as_ptr() == self.file.as_ptr().wrapping_add(MAGIC.len() + 1 + FRAME_HEADER_BYTES);
-        let read = if self.format() > 11 || is_origin { shorten::read } else { format_11::read };
-        let (entry, rest) = read(body).map_err(|_| Unreadable::Damaged(self.at))?;
+        let read = if is_origin { shorten::read(body) } else { older_fields::read(self.format(), body) };
+        let (entry, rest) = read.map_err(|_| Unreadable::Damaged(self.at))?;
         *body = rest;
         Ok(Some(entry))
     }

@@ -1,7 +1,8 @@
 //! The rules under which a trace is replayed: those that the handlers followed in the release that wrote its format.
 //!
 //! The format rises whenever the handlers' behaviour changes. Formats 6 to 9 have the same encoding: 0.1.1 wrote 6, 0.1.2 wrote 7,
-//! and 0.1.3 wrote 8. So have 10, which 0.1.4 wrote, and 11, which 0.1.5 wrote; and 12, which 0.1.6 wrote, and 13.
+//! and 0.1.3 wrote 8. So have 10, which 0.1.4 wrote, and 11, which 0.1.5 wrote; and 12, which 0.1.6 wrote, and 13, which
+//! 0.1.7 wrote. From format 14 on, a server's configuration says whether it reads by lease.
 
 use serde::{Deserialize, Serialize};
 use spec::internal::Fix;

@@ -1,4 +1,4 @@
-//! All of a node's settings. [`NodeConfig`] is released with public fields and can get no more, so new settings go here.
+//! All of a node's settings: those of [`NodeConfig`], and a few more.
 
 use std::io::{self, Write};
 use std::num::NonZeroU16;
@@ -9,8 +9,8 @@ use toml::de::{DeTable, Deserializer};
 
 use super::{LoadError, NodeConfig, RedisOrder};
 
-/// All of a node's settings, for [`Node::start_configured`](crate::node::Node::start_configured). Unlike [`NodeConfig`], it can gain
-/// fields. Read one from a file, or make one from a `NodeConfig` with `into()`.
+/// All of a node's settings, for [`Node::start_configured`](crate::node::Node::start_configured). Read one from a file, or make one
+/// from a [`NodeConfig`] with `into()`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Configuration {
