@@ -185,7 +185,8 @@ pub fn configuration(scope: &Scope, variant: Variant, reductions: Reductions) ->
     (scope.limits.timers, scope.limits.load) = (false, false);
     let missing = [
         (scope.forward, "forwarded updates"),
-        (scope.reads > 0, "reads that wait"),
+        (scope.reads > 0 || !scope.lease_reads, "reads that wait"),
+        (!scope.bounds_clocks(), "clocks without a drift bound"),
         (scope.restart_lease.is_some(), "other terms after a restart"),
         (scope.sessions_max.is_some(), "a limit of sessions"),
         (scope.catch_up_max.is_some(), "a limit of values in a message"),

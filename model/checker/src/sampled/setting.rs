@@ -51,6 +51,7 @@ impl Setting {
         let servers = random.pick(&[3, 3, 4, 5, 5, 7]);
         let founders = if kind == Kind::Long { random.pick(&[3, servers.min(5)]) } else { servers };
         let mut config = Config::new(ServerId(random.up_to(founders - 1)), founders, TERM);
+        config.lease_reads = true;
         if random.one_in(3) {
             config.renew_interval = Span(TERM.0 * random.pick(&[1, 2, 5, 7]) / 10);
         }

@@ -6,7 +6,7 @@ use super::features::{
     CRASHES, DRIFT, FIVE_SERVERS, LATE_DISKS, LEASES, LOST_DISKS, MEMBERS, PARTS, PRE_VOTES, RETRIES, SLOTS,
     SNAPSHOTS, VIEWS,
 };
-use super::{Clocks, ONE_PACE, OutOfBound, RESTART_CLOCKS, SHORT_CLOCKS, Scope};
+use super::{ANY_PACE, Clocks, ONE_PACE, OutOfBound, RESTART_CLOCKS, SHORT_CLOCKS, Scope};
 
 /// Five servers with some links cut, and the smallest bounds that show the consequences.
 pub(super) const FIVE: Scope = Scope {
@@ -60,6 +60,21 @@ const FLEXIBLE_READS: Scope = Scope {
     rounds_together: Some(1),
     lease: None,
     ..FLEXIBLE_LEASE
+};
+
+/// A cluster's default: leases keep the leader in office, and a quorum confirms each read.
+const QUORUM_READS: Scope = Scope {
+    slots: 1,
+    updates: 1,
+    candidates: Some(2),
+    begun: true,
+    rounds: 2,
+    rounds_together: Some(0),
+    reads: 2,
+    lease: Some(ONE_PACE),
+    lease_reads: false,
+    probes: &[LEASES, "a lease holder's read is served after a round", "a read is refused"],
+    ..Scope::BASE
 };
 
 /// The project's central claim, and then a scope for each part of the protocol.
@@ -371,6 +386,33 @@ pub(super) const PROTOCOL: &[Scope] = &[
         reads: 1,
         probes: &["a read is served after a round", "a read is refused"],
         ..Scope::BASE
+    },
+    Scope {
+        name: "confirmed-lease",
+        purpose: "without lease reads, a quorum confirms each read of a lease holder",
+        ..QUORUM_READS
+    },
+    Scope {
+        name: "any-clocks",
+        purpose: "without lease reads, reads are fresh although clocks stand still or run at any rate",
+        lease: Some(ANY_PACE),
+        probes: &[
+            "a lease holder's read is served after a round",
+            "a read waits at a lease holder that lacks an acknowledged update",
+        ],
+        ..QUORUM_READS
+    },
+    Scope {
+        name: "any-clocks-crash",
+        purpose: "reads are fresh whatever the clocks do, while a server restarts",
+        rounds: 1,
+        rounds_together: Some(1),
+        reads: 1,
+        crashes: 1,
+        crashes_together: Some(1),
+        lease: Some(ANY_PACE),
+        probes: &[CRASHES, "a read waits at a lease holder that lacks an acknowledged update"],
+        ..QUORUM_READS
     },
     Scope {
         name: "comeback",

@@ -49,6 +49,9 @@ const TOPICS: &[(&str, &[&str])] = &[
         &[
             "reads",
             "confirmed-reads",
+            "confirmed-lease",
+            "any-clocks",
+            "any-clocks-crash",
             "read-queue",
             "reads-crash",
             "reads-pre-votes",

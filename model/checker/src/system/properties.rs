@@ -171,20 +171,27 @@ pub fn place(name: &str) -> Option<usize> {
     PROPERTIES.iter().position(|property| property.name == name)
 }
 
-/// Whether a scope has what it takes to violate a property. If not, the property holds there whatever the handlers do, and reports
-/// call it *not applicable*.
+/// The properties that a scope cannot demand, as bits: those that rest on a drift bound, if its clocks have none.
+pub(crate) fn waived(scope: &Scope) -> u64 {
+    const REST_ON_CLOCKS: [&str; 3] = ["lease exclusivity", "old views under a lease", REFINEMENT];
+    if scope.bounds_clocks() { 0 } else { REST_ON_CLOCKS.into_iter().map(bit).sum() }
+}
+
+/// Whether a scope demands a property, and has what it takes to violate it. If not, the property says nothing of the handlers there, and
+/// reports call it *not applicable*.
 pub fn can_fail(property: &str, scope: &Scope) -> bool {
     let updates = scope.slots > 0 && scope.updates > 0;
     let values = updates || (scope.slots > 0 && scope.changes().next().is_some());
     let leases = scope.lease.is_some() && scope.rounds > 0;
     let two_leaders = scope.views > 1 && scope.candidates.unwrap_or(scope.servers).min(scope.servers) > 1;
     match property {
+        _ if waived(scope) & bit(property) != 0 => false,
         "agreement" | "validity" | "one value per view" | "learnt is chosen" => values,
         "prefixes" | "at most once" | "acknowledged survives" => updates,
         BATCHES => values,
         "lease exclusivity" | "grants released" => leases && two_leaders,
         "old views under a lease" => leases && values && scope.views > 1,
-        "reads" => updates && (leases || scope.reads > 0),
+        "reads" => updates && (leases && scope.lease_reads || scope.reads > 0),
         STABLE_LEADER => leases,
         ANSWERS => values || scope.reads > 0,
         RECOVERABILITY => scope.recovery,

@@ -45,7 +45,7 @@ use crate::machine;
 use crate::scope::{Clocks, Scope};
 use crate::state::{Node, Peer};
 use crate::step::{Input, Local};
-use crate::system::properties::{REFINEMENT, bit};
+use crate::system::properties::{REFINEMENT, bit, waived};
 use crate::system::quorums::disjoint_quorums;
 use abstraction::Step;
 use act::{Act, Taken, When};
@@ -138,7 +138,7 @@ impl Machine {
             faulty_clock: scope.out_of_bound.map(|clock| clock.server),
             guards: Guards::new(scope),
             changes: scope.changes().next().is_some(),
-            is_skipped: scope.limits.skipped & bit(REFINEMENT) != 0,
+            is_skipped: (scope.limits.skipped | waived(scope)) & bit(REFINEMENT) != 0,
         }
     }
 

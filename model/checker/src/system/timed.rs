@@ -108,7 +108,7 @@ impl Timed<'_> {
 
     fn pass_time(&mut self) -> Judged {
         self.now += 1;
-        if self.system.scope.lease.is_some_and(|it| self.now % (INSTANTS * i64::from(it.slow)) == 0) {
+        if self.system.scope.lease.is_some_and(|it| self.now % (INSTANTS * i64::from(it.slow.max(1))) == 0) {
             let ticks: Vec<_> = self.system.ticks(&self.state).collect();
             if let Some(&tick) = ticks.get(self.random.below(ticks.len())) {
                 self.take(Action::Tick(tick))?;

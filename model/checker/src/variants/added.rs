@@ -307,4 +307,14 @@ table![
         scope: "lease-gap",
         ..WINDOW
     },
+    LeaseReadsUnasked {
+        name: "lease-reads-unasked",
+        deviation: "a leader serves reads under its lease although lease reads are off, and its clock stands still",
+        source: "this protocol",
+        rule: "may_read_by_lease",
+        scope: "any-clocks",
+        falls: Some("reads"),
+        refused: "(not in the machine, whose clocks keep their bound unless they are doubted)",
+        ..BASE
+    },
 ];

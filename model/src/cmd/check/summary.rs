@@ -21,11 +21,21 @@ pub(super) fn verdict(outcomes: &[Outcome], by_stateright: usize) -> String {
         0 => (std::mem::take(&mut more).join(", and "), others.len() == 1),
         count => (central.join(" and "), count == 1),
     };
-    let (scopes, verb) = (grouped(outcomes.len()), if is_one { "holds" } else { "hold" });
+    let unbounded = outcomes.iter().filter(|it| !it.scope.bounds_clocks()).count();
+    let (scopes, verb) = (grouped(outcomes.len() - unbounded), if is_one { "holds" } else { "hold" });
     let mut text = format!("\n{}\n", sentence(&format!("{first} {verb} in every state of {scopes} scopes")));
     text += &line("Bounds", &bounds(&central, outcomes));
     if !more.is_empty() {
         text += &line("Also hold", &format!("{}.", more.join("; ")));
+    }
+    if unbounded > 0 && ["agreement", "reads"].iter().all(is_asked) {
+        let clocks = "whose clocks stand still or run at any rate";
+        text += &line(
+            "Any clocks",
+            &format!(
+                "without lease reads, agreement holds and reads are fresh in {unbounded} more scopes, {clocks}."
+            ),
+        );
     }
     let search = match by_stateright {
         0 => "our own, in all scopes.".into(),

@@ -43,7 +43,7 @@ pub(super) fn required(scope: &Scope) -> Vec<&'static str> {
                 && phase1.max(phase2) < founders
                 && scope.rounds_together.is_none_or(|all| all > 1),
         ),
-        ("a lease read sees an update", leases && applies),
+        ("a lease read sees an update", leases && scope.lease_reads && applies),
         ("a release ends a grant", leases && linked && scope.resigns > 0),
         ("a lease ends because a clock is in doubt", scope.out_of_bound.is_some() && scope.rounds > 1),
         ("a read is served without a lease", !leases && scope.reads > 0),

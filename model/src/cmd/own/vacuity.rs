@@ -314,6 +314,7 @@ fn qualifiers(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
             scope.lease.is_some(),
             "without leases, since no time passes then: add lease = true",
         ),
+        needs("lease_reads", !scope.lease_reads, scope.reads > 0, "without a read: set reads to at least 1"),
         needs(
             "one_fault",
             scope.one_fault,

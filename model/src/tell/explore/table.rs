@@ -8,7 +8,7 @@ use std::hash::Hash;
 use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
 
-use model_checker::internal::{BITMAP_WORDS, is_skipped, message_bitmap};
+use model_checker::internal::{BITMAP_WORDS, demanded, message_bitmap};
 use serde_json::{Value, json};
 use spec::{ServerId, View};
 
@@ -122,8 +122,9 @@ impl Seen {
             together.iter_mut().zip(message_bitmap(state)).for_each(|(all, more)| *all |= more);
         }
         self.verdicts.entry((facts, ghost)).or_insert_with(|| {
-            let judged = (0..PROPERTIES.len())
-                .filter(|&at| judges(PROPERTIES[at].name) && !is_skipped(&system.scope, PROPERTIES[at].name));
+            let demanded = demanded(&system.scope);
+            let judged =
+                (0..PROPERTIES.len()).filter(|&at| judges(PROPERTIES[at].name) && demanded & (1 << at) != 0);
             judged.filter(|&at| !system.holds(at, state)).map(|at| 1 << at).sum()
         });
     }

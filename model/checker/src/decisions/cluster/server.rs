@@ -89,6 +89,7 @@ impl Server {
         unsynced.iter().for_each(|record| durable.apply(record.clone()));
         let config = Config {
             retry_interval: Span(TERM / 4),
+            lease_reads: true,
             ..Config::new(self.id, around.setting.servers, Span(TERM))
         };
         let mut effects = Effects::new();

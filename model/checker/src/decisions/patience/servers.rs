@@ -28,8 +28,11 @@ pub(super) const LAGGARD: ServerId = SERVERS[0];
 
 /// With three renewals in a term, and with one in each tick.
 static CONFIGS: LazyLock<[sampled::Setting; 2]> = LazyLock::new(|| {
-    let config =
-        |renewals| Config { renew_interval: Span(TERM / renewals), ..Config::new(SERVERS[0], 3, Span(TERM)) };
+    let config = |renewals| Config {
+        renew_interval: Span(TERM / renewals),
+        lease_reads: true,
+        ..Config::new(SERVERS[0], 3, Span(TERM))
+    };
     [3, TERM].map(|renewals| sampled::Setting::plain(3, config(renewals)))
 });
 

@@ -517,13 +517,13 @@ impl Scan<'_> {
         }
     }
 
-    /// A read is served: under the lease, or because the view was confirmed after it arrived.
+    /// A read is served: under the lease if lease reads are on, or because the view was confirmed after it arrived.
     fn serves(&mut self, read: ReadId) {
         let Step { was, is, .. } = *self.step;
         let Some(view) = view_of(is) else { return };
         let (slot, lease) = (is.replica.applied(), leading(is, view).map(|leading| &leading.lease));
         let confirmed = lease.map_or(0, |lease| lease.confirmed);
-        if lease.is_some_and(|lease| lease.until > Some(NOW)) {
+        if is.replica.config().lease_reads && lease.is_some_and(|lease| lease.until > Some(NOW)) {
             self.now(Act::Serve { view, round: confirmed, slot });
             return;
         }
