@@ -120,6 +120,7 @@ fn a_fault_of_the_cluster_is_not_blamed_on_the_machine() {
         clients: 2,
         keys: false,
         lease_ms: 200,
+        lease_reads: true,
         clients_think: millis(400),
         strikes: vec![Fault::StandStill, Fault::Symmetric],
         fault_every: millis(300),

@@ -20,9 +20,13 @@ const NOTICED_WITHIN_MS: i64 = 1_000;
 /// The duration of the network faults that follow.
 const ADVERSITY_MS: i64 = 45_000;
 
-/// A fault-free run in which a lease is held, and its holder.
+/// A fault-free run in which a lease is held and serves reads, and its holder.
 fn with_a_lease(lasting_ms: i64) -> (World, usize) {
-    let mut world = calm(lasting_ms);
+    led(&Plan { lease_reads: true, ..calm(lasting_ms).plan })
+}
+
+fn led(plan: &Plan) -> (World, usize) {
+    let mut world = calmed(ledger_world(plan));
     run_until(&mut world, WRONG_AT_MS);
     let leader = world.leader.expect("somebody leads");
     (world, leader)
@@ -86,6 +90,30 @@ fn a_leader_whose_clock_goes_back_reads_nothing_stale_from_the_first_moment_on()
             "{back_ms} ms: {findings:?}"
         );
     }
+}
+
+#[test]
+fn a_leader_whose_clock_stands_serves_a_stale_read_only_with_lease_reads() {
+    const CUT_OFF: Span = millis(4_000);
+    let run = |lease_reads, excuses_lease_reads| {
+        let plan = Plan { lease_reads, clients: 6, clients_think: millis(100), ..calm(10_000).plan };
+        let (mut world, leader) = led(&plan);
+        world.set_clock_rate(leader, STAND_STILL_PPM);
+        // No peer can warn the leader, and its clients still reach it.
+        for other in (0..3).filter(|&other| other != leader) {
+            let (one, other) = (world.addresses[leader], world.addresses[other]);
+            world.links.cut((one, other), world.now + CUT_OFF.0, Fault::Symmetric);
+            world.links.cut((other, one), world.now + CUT_OFF.0, Fault::Symmetric);
+        }
+        // The world now judges as if the servers had this setting.
+        world.plan.lease_reads = excuses_lease_reads;
+        world.run()
+    };
+    let findings = run(false, false).unwrap_or_else(|failure| panic!("{failure}"));
+    assert!(findings.leader_changes > 0 && findings.excused > 0, "no two leases overlapped: {findings:?}");
+    let failure = run(true, false).expect_err("a lease read is stale");
+    assert!(failure.contains("is stale"), "{failure}");
+    run(true, true).unwrap_or_else(|failure| panic!("{failure}"));
 }
 
 #[test]

@@ -31,6 +31,7 @@ fn plan(seed: u64) -> Plan {
         clients: 3,
         clients_think: millis(100),
         lease_ms: LEASE_MS_DEFAULT,
+        lease_reads: true,
         election_ms: LEASE_MS_DEFAULT,
         loss_percent: usual.loss_percent.min(2),
         strikes: others.chain([Fault::Duel]).collect(),
@@ -44,11 +45,16 @@ fn plan(seed: u64) -> Plan {
 
 /// Returns how many reads there were under a lease, and how many after a question to the server.
 fn run(seed: u64, groups: u16) -> Result<[u64; 2], String> {
+    run_plan(&plan(seed), groups)
+}
+
+fn run_plan(plan: &Plan, groups: u16) -> Result<[u64; 2], String> {
+    let seed = plan.seed;
     let mut subject = machines::subject(seed);
     Rc::get_mut(&mut subject).unwrap().is_burdened = seed.is_multiple_of(2);
     let mut world = with_readers(match groups {
-        1 => Traffic::world(&plan(seed), Faults::default(), &subject, None),
-        _ => Merged::world(&Plan { spares: 0, ..plan(seed) }, groups, Faults::default(), &subject, None),
+        1 => Traffic::world(plan, Faults::default(), &subject, None),
+        _ => Merged::world(&Plan { spares: 0, ..plan.clone() }, groups, Faults::default(), &subject, None),
     });
     world.run()?;
     Ok([world.fresh_reads.at_once, world.fresh_reads.after_asking])
@@ -59,6 +65,16 @@ fn run(seed: u64, groups: u16) -> Result<[u64; 2], String> {
 fn fresh_reads_are_linearizable_between_any_two_effects() {
     let counts = seeds::run(seeds::chosen(10), |seed| run(seed, 1));
     seeds::assert_nearly_all(&counts, |&[at_once, after_asking]| at_once > 0 && after_asking > 0);
+}
+
+#[needs::long]
+#[test]
+fn without_lease_reads_every_fresh_read_asks_its_server() {
+    let counts = seeds::run(seeds::chosen(6), |seed| {
+        let (plan, groups) = (Plan { lease_reads: false, ..plan(seed) }, if seed % 3 == 2 { 3 } else { 1 });
+        run_plan(&plan, groups).inspect(|&[at_once, _]| assert_eq!(at_once, 0, "a read under a lease"))
+    });
+    seeds::assert_nearly_all(&counts, |&[_, after_asking]| after_asking > 0);
 }
 
 #[needs::long]
@@ -118,8 +134,10 @@ fn a_run_goes_on_until_its_last_fresh_read_is_answered() {
 #[test]
 fn fresh_reads_show_no_disputed_copy() {
     seeds::run(seeds::chosen(4), |seed| {
-        let (subject, plan) =
-            (machines::subject(seed), Plan { lease_ms: LEASE_MS_DEFAULT, ..disputes::plan(seed) });
+        let (subject, plan) = (
+            machines::subject(seed),
+            Plan { lease_ms: LEASE_MS_DEFAULT, lease_reads: true, ..disputes::plan(seed) },
+        );
         disputes::run(
             with_readers(Traffic::world(&plan, Faults::default(), &subject, None)),
             &subject.mistake,

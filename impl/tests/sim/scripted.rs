@@ -137,6 +137,7 @@ fn calm_of(seed: u64, faults_for_ms: i64) -> World {
         servers: 3,
         phase2_quorum: None,
         lease_ms: 600,
+        lease_reads: false,
         election_ms: 600,
         sessions: 1000,
         loss_percent: 0,

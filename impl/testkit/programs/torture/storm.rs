@@ -87,7 +87,11 @@ impl Storm {
         // On the wildcard address, as a server that is listed by name: only then does a host's second address matter.
         let settings = move |id| {
             let (trace, port) = (trace(id), net::port(id, founders));
-            format!("{SETTINGS}groups = {groups}\ntrace = \"{trace}\"\nlisten = \"0.0.0.0:{port}\"\n")
+            // Servers may differ in this, so a storm has both kinds of read.
+            let lease_reads = id % 2 == 1;
+            format!(
+                "{SETTINGS}lease_reads = {lease_reads}\ngroups = {groups}\ntrace = \"{trace}\"\nlisten = \"0.0.0.0:{port}\"\n"
+            )
         };
         let disk_bytes = DISK_BYTES + DISK_COPIES * filling::PAIR_BYTES * u64::from(self.keys);
         let mut servers = Servers::start(&self.program, self.servers, settings, Some(disk_bytes))?;

@@ -84,6 +84,8 @@ pub struct Plan {
     pub clients: u8,
     /// The leader's lease; zero switches leases off.
     pub lease_ms: u32,
+    /// Whether a leader answers reads under its lease. Otherwise no clock excuses a stale read.
+    pub lease_reads: bool,
     /// The election timeout. If it is short, only the grants keep a rival out.
     pub election_ms: u32,
     /// How many sessions are kept; fewer than clients means evictions.
@@ -143,6 +145,7 @@ impl Plan {
             phase2_quorum: None,
             clients: small(one_of(&[2, 4, 6])),
             lease_ms: if one_of(&[0, 1, 1, 1]) == 0 { 0 } else { LEASE_MS_DEFAULT },
+            lease_reads: Rng::seeded(seed.rotate_left(48) ^ 0x1EA5E).percent(50),
             election_ms: if one_of(&[0, 1]) == 0 { 100 } else { LEASE_MS_DEFAULT },
             sessions: usize::try_from(one_of(&[3, 1000, 1000])).unwrap_or(1000),
             datagram_bytes: usize::try_from(one_of(&[256, 1400, 60_000])).unwrap_or(1400),

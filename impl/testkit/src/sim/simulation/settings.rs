@@ -17,7 +17,7 @@ use crate::sim::plan::{Plan, with_bad_clocks};
 const SERVERS: RangeInclusive<u8> = 1..=7;
 const GROUPS: RangeInclusive<u16> = 1..=8;
 const LENGTHS: RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_secs(3_600);
-/// Left out unless asked for: they test the protocol rather than a machine, and are slow or excuse stale reads.
+/// Left out unless asked for: they test the protocol rather than a machine, and are slow or excuse stale lease reads.
 const ON_REQUEST: [Fault; 5] =
     [Fault::RateBeyond, Fault::StandStill, Fault::Jump, Fault::BusyDeath, Fault::OtherMembers];
 

@@ -2,8 +2,8 @@
 //! so it can tell when a server should have detected one.
 //!
 //! A server cannot detect a peer's clock fault instantly, nor may it use what it knew before a restart. While a group's leader
-//! relies on a clock beyond the bound, two servers may hold that group's lease, and reads may be stale until `EXCUSED_FOR` later.
-//! Nothing else is excused, including alarms about clocks that have always kept the bound.
+//! relies on a clock beyond the bound, two servers may hold that group's lease. Only with lease reads may reads then be stale,
+//! until `EXCUSED_FOR` later. Nothing else is excused, including alarms about clocks that have always kept the bound.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -145,7 +145,7 @@ impl World {
         }
         let leaders = self.misled().filter(|(_, replica)| matches!(replica.role(), Role::Leading(_)));
         self.clocks.excused_groups = leaders.map(|(group, _)| group).collect();
-        if !self.clocks.excused_groups.is_empty() {
+        if self.plan.lease_reads && !self.clocks.excused_groups.is_empty() {
             self.clocks.excused_until = self.now + EXCUSED_FOR.0;
         }
         self.judge.excuse_stale_reads(self.now < self.clocks.excused_until);
