@@ -1,4 +1,4 @@
-//! A program's read of the state that it shares with its machine, at a leader with a lease. The three servers run in this process.
+//! A program's read of the state that it shares with its machine, at the leader. The three servers run in this process.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -39,22 +39,24 @@ impl StateMachine for Count {
     }
 }
 
-pub(crate) fn row(group: &mut Group<'_>) {
+pub(crate) fn rows(group: &mut Group<'_>) {
+    row(group, "fresh reads, embedded, lease", true);
+    row(group, "fresh reads, embedded, quorum", false);
+}
+
+fn row(group: &mut Group<'_>, name: &str, lease_reads: bool) {
     let mut started = None;
-    group.throughput(Throughput::Elements(1)).bench_function(
-        BenchmarkId::new("fresh reads, embedded", SETUP),
-        |bencher| {
-            let (leader, count) = started.get_or_insert_with(|| or_exit(start()));
-            bencher.iter(|| {
-                or_exit(leader.read_fresh(|| count.load(Ordering::Acquire)).wait().map_err(Failure::runtime))
-            });
-        },
-    );
+    group.throughput(Throughput::Elements(1)).bench_function(BenchmarkId::new(name, SETUP), |bencher| {
+        let (leader, count) = started.get_or_insert_with(|| or_exit(start(lease_reads)));
+        bencher.iter(|| {
+            or_exit(leader.read_fresh(|| count.load(Ordering::Acquire)).wait().map_err(Failure::runtime))
+        });
+    });
     *running() = None;
 }
 
 /// Returns the leader, and its count.
-fn start() -> Result<(Handle, Arc<AtomicU64>), Failure> {
+fn start(lease_reads: bool) -> Result<(Handle, Arc<AtomicU64>), Failure> {
     handle_interrupts();
     let directory = tempfile::Builder::new()
         .prefix("leasehold-")
@@ -65,8 +67,8 @@ fn start() -> Result<(Handle, Arc<AtomicU64>), Failure> {
     let (mut running, mut all) = (running(), Vec::new());
     let (nodes, _) = running.insert((Vec::new(), directory));
     for server in 0..SETUP.servers {
-        let (config, count) =
-            (NodeConfig::new(server, path.join(server.to_string()), addresses.clone()), Arc::default());
+        let config = NodeConfig::new(server, path.join(server.to_string()), addresses.clone());
+        let (config, count) = (NodeConfig { lease_reads, ..config }, Arc::default());
         data::init(&config).map_err(Failure::runtime)?;
         let node = Node::start_with(&config, Count(Arc::clone(&count)), |_| {}).map_err(Failure::runtime)?;
         all.push((node.handle(), count));

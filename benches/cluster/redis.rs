@@ -30,16 +30,20 @@ pub(crate) fn across_groups(group: &mut BenchmarkGroup<'_, WallTime>, options: &
     let size =
         if setup.servers == DEFAULT_SERVERS { String::new() } else { format!(", {} servers", setup.servers) };
     let loads = [
-        ("MGET, 32 clients", READERS, READERS, mget()),
-        ("pipeline of SETs", 1, PIPELINE_SETS, sets(PIPELINE_SETS)),
+        ("MGET, 32 clients, lease", crate::BY_LEASE, READERS, READERS, mget()),
+        ("MGET, 32 clients, quorum", crate::BY_QUORUM, READERS, READERS, mget()),
+        ("pipeline of SETs", &[], 1, PIPELINE_SETS, sets(PIPELINE_SETS)),
     ];
-    for (name, clients, commands, exchange) in loads {
+    for (name, settings, clients, commands, exchange) in loads {
+        if settings == crate::BY_LEASE && !options.has_leases() {
+            continue;
+        }
         group.throughput(Throughput::Elements(commands as u64));
         for (groups, label) in [(1, "1 group"), (3, "3 groups")] {
             let mut started = None;
             group.bench_function(BenchmarkId::new(name, format!("{label}{size}")), |bencher| {
-                let (_, connections) =
-                    started.get_or_insert_with(|| or_exit(start(setup, &options.toml(&[]), groups, clients)));
+                let (_, connections) = started
+                    .get_or_insert_with(|| or_exit(start(setup, &options.toml(settings), groups, clients)));
                 bencher.iter_custom(|iterations| {
                     or_exit(time(connections, &exchange, iterations).map_err(Failure::runtime))
                 });

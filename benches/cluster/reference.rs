@@ -13,7 +13,7 @@ use std::{env, thread};
 use criterion::{BenchmarkId, Throughput};
 use leasehold_node::exit::Failure;
 
-use crate::floor::{LEASE_READ, Row, UPDATE};
+use crate::floor::{QUORUM_READ, Row, UPDATE};
 use crate::servers::{handle_interrupts, or_exit};
 use crate::{Group, VALUE_BYTES, disk};
 use own_io::{Client, Cluster};
@@ -42,7 +42,7 @@ pub(crate) fn rows(group: &mut Group<'_>) {
     let (put, get): (Operation, Operation) = (Client::put, |client, key, _| client.get(key));
     for (name, count, operation, floor) in [
         ("updates, 1 client", 1, put, UPDATE),
-        ("reads, 1 client, lease", 1, get, LEASE_READ),
+        ("reads, 1 client, quorum", 1, get, QUORUM_READ),
         ("updates, 64 clients", 64, put, UPDATE),
     ] {
         group.throughput(Throughput::Elements(count));

@@ -121,7 +121,7 @@ peers() {
         exec cargo run --release --locked --quiet -p benches -- peers "$@"
     fi
 
-    systems=leasehold,leasehold-keys,leasehold-map,openraft,omnipaxos
+    systems=leasehold,leasehold-keys,leasehold-map-lease,openraft,omnipaxos
     if command -v etcd >/dev/null; then
         systems+=,etcd
     else

@@ -269,8 +269,11 @@ impl Report {
 
 /// A sentence that lists where the store, or the map on Leasehold, loses to another system.
 fn verdict(rows: &[Row<'_>]) -> String {
-    let others =
-        || rows.iter().filter(|row| !row.system.authenticated() && !row.system.is_map_on_leasehold());
+    let others = || {
+        rows.iter().filter(|row| {
+            !(row.system.authenticated() || row.system.has_lease_reads() || row.system.is_map_on_leasehold())
+        })
+    };
     let ratios = |row: &Row<'_>| row.ratio.into_iter().chain(row.library_ratio);
     let worse: Vec<_> = others()
         .filter(|row| ratios(row).any(|ratio| ratio < 1.0))

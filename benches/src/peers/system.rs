@@ -31,6 +31,12 @@ pub(super) enum System {
     LeaseholdMap,
     /// The same map on Leasehold, with one call for each operation
     LeaseholdMapSingle,
+    /// Like `leasehold`, with lease reads
+    LeaseholdLease,
+    /// Like `leasehold-map`, with lease reads
+    LeaseholdMapLease,
+    /// Like `leasehold-map-single`, with lease reads
+    LeaseholdMapSingleLease,
     /// The `etcd` in PATH
     Etcd,
     /// The same map on the crate openraft, with the program's own group commit
@@ -51,13 +57,16 @@ pub(super) enum System {
 
 impl System {
     /// All but the baselines.
-    pub(super) const ALL: [Self; 11] = [
+    pub(super) const ALL: [Self; 14] = [
         Self::Leasehold,
+        Self::LeaseholdLease,
         Self::LeaseholdKeys,
         Self::LeaseholdNetwork,
         Self::LeaseholdMap,
+        Self::LeaseholdMapLease,
         Self::Openraft,
         Self::LeaseholdMapSingle,
+        Self::LeaseholdMapSingleLease,
         Self::OpenraftSingle,
         Self::Floor,
         Self::FloorSingle,
@@ -70,6 +79,9 @@ impl System {
             Self::Leasehold => "leasehold",
             Self::LeaseholdKeys => "leasehold, encrypted",
             Self::LeaseholdNetwork => "leasehold, encrypted, 1,200 B",
+            Self::LeaseholdLease => "leasehold, lease reads",
+            Self::LeaseholdMapLease => "map on leasehold, lease reads",
+            Self::LeaseholdMapSingleLease => "map on leasehold, single calls, lease reads",
             Self::Etcd => "etcd",
             Self::LeaseholdMap => "map on leasehold",
             Self::LeaseholdMapSingle => "map on leasehold, single calls",
@@ -92,12 +104,15 @@ impl System {
         let map = |library, calls| Some(Other::Map { library, calls });
         match self {
             Self::Leasehold
+            | Self::LeaseholdLease
             | Self::LeaseholdKeys
             | Self::LeaseholdNetwork
             | Self::Baseline
             | Self::BaselineNetwork => None,
             Self::LeaseholdMap => map("leasehold", "grouped"),
             Self::LeaseholdMapSingle => map("leasehold", "single"),
+            Self::LeaseholdMapLease => map("leasehold-lease", "grouped"),
+            Self::LeaseholdMapSingleLease => map("leasehold-lease", "single"),
             Self::Openraft => map("openraft", "grouped"),
             Self::OpenraftSingle => map("openraft", "single"),
             Self::Floor => map("floor", "grouped"),
@@ -107,17 +122,28 @@ impl System {
         }
     }
 
-    /// The same program with Leasehold as its library, if this system has another.
+    /// The same program with Leasehold as its library, if this system has another. No side of that comparison asks a quorum for a read.
     pub(super) fn on_leasehold(self) -> Option<Self> {
         match self {
-            Self::Openraft | Self::Floor => Some(Self::LeaseholdMap),
-            Self::OpenraftSingle | Self::FloorSingle => Some(Self::LeaseholdMapSingle),
+            Self::Openraft | Self::Floor => Some(Self::LeaseholdMapLease),
+            Self::OpenraftSingle | Self::FloorSingle => Some(Self::LeaseholdMapSingleLease),
             _ => None,
         }
     }
 
     pub(super) fn is_map_on_leasehold(self) -> bool {
-        matches!(self, Self::LeaseholdMap | Self::LeaseholdMapSingle)
+        matches!(
+            self,
+            Self::LeaseholdMap
+                | Self::LeaseholdMapSingle
+                | Self::LeaseholdMapLease
+                | Self::LeaseholdMapSingleLease
+        )
+    }
+
+    /// Whether it is Leasehold with `lease_reads = true`.
+    pub(super) fn has_lease_reads(self) -> bool {
+        matches!(self, Self::LeaseholdLease | Self::LeaseholdMapLease | Self::LeaseholdMapSingleLease)
     }
 
     /// Whether its servers and clients authenticate and encrypt their traffic.
@@ -129,11 +155,14 @@ impl System {
     pub(super) fn storage(self) -> &'static str {
         match self {
             Self::Leasehold
+            | Self::LeaseholdLease
             | Self::LeaseholdKeys
             | Self::LeaseholdNetwork
             | Self::Baseline
             | Self::BaselineNetwork
             | Self::LeaseholdMap
+            | Self::LeaseholdMapLease
+            | Self::LeaseholdMapSingleLease
             | Self::LeaseholdMapSingle => {
                 "its own log in files that are reused or preallocated; one write with O_DSYNC, past the page cache, for all that came in, before every acknowledgement"
             }
@@ -172,16 +201,22 @@ impl System {
     pub(super) fn settings(self) -> String {
         let others = match self {
             Self::Leasehold
+            | Self::LeaseholdLease
             | Self::LeaseholdKeys
             | Self::LeaseholdNetwork
             | Self::Baseline
             | Self::BaselineNetwork
             | Self::LeaseholdMap
+            | Self::LeaseholdMapLease
+            | Self::LeaseholdMapSingleLease
             | Self::LeaseholdMapSingle => {
                 let NodeConfig { lease_ms, window, .. } = NodeConfig::new(0, PathBuf::new(), Vec::new());
-                return format!(
-                    "defaults: lease {lease_ms} ms, window {window}; reads by the leader under its lease; UDP"
-                );
+                let reads = match self {
+                    _ if self.is_baseline() => "as by that program's default",
+                    _ if self.has_lease_reads() => "by the leader under its lease, with lease_reads",
+                    _ => "confirmed by a quorum",
+                };
+                return format!("defaults: lease {lease_ms} ms, window {window}; reads {reads}; UDP");
             }
             Self::Etcd => "defaults: heartbeat 100 ms, election 1000 ms; reads by ReadIndex; gRPC",
             Self::Openraft | Self::OpenraftSingle => {
@@ -201,9 +236,12 @@ impl System {
     pub(super) fn version(self) -> Result<String, Failure> {
         match self {
             Self::Leasehold
+            | Self::LeaseholdLease
             | Self::LeaseholdKeys
             | Self::LeaseholdNetwork
             | Self::LeaseholdMap
+            | Self::LeaseholdMapLease
+            | Self::LeaseholdMapSingleLease
             | Self::LeaseholdMapSingle => Ok(env!("CARGO_PKG_VERSION").into()),
             Self::Baseline | Self::BaselineNetwork => Ok("(the program of --baseline)".into()),
             Self::Floor | Self::FloorSingle => Ok("(no library)".into()),

@@ -54,8 +54,13 @@ fn series(rows: &[&Row<'_>], drawn: Drawn) -> Vec<Series> {
         let points = points.filter_map(|row| drawn(row).map(|spread| (x(row), spread)));
         // Nothing at all has no place on a logarithmic axis.
         let points: Vec<_> = points.filter(|(_, spread)| spread.median > 0.0).collect();
-        let is_single =
-            matches!(system, System::LeaseholdMapSingle | System::OpenraftSingle | System::FloorSingle);
+        let is_single = matches!(
+            system,
+            System::LeaseholdMapSingle
+                | System::LeaseholdMapSingleLease
+                | System::OpenraftSingle
+                | System::FloorSingle
+        );
         let mark =
             if system.authenticated() || is_single { Mark::DashesWithDots } else { Mark::LineWithDots };
         let medians = points.iter().map(|(x, spread)| (*x, spread.median)).collect();
@@ -70,12 +75,16 @@ fn series(rows: &[&Row<'_>], drawn: Drawn) -> Vec<Series> {
 fn colour(system: System) -> Colour {
     match system {
         System::Leasehold
+        | System::LeaseholdLease
         | System::LeaseholdKeys
         | System::LeaseholdNetwork
         | System::Baseline
         | System::BaselineNetwork => Colour::Blue,
         System::Etcd => Colour::Orange,
-        System::LeaseholdMap | System::LeaseholdMapSingle => Colour::Pink,
+        System::LeaseholdMap
+        | System::LeaseholdMapSingle
+        | System::LeaseholdMapLease
+        | System::LeaseholdMapSingleLease => Colour::Pink,
         System::Openraft | System::OpenraftSingle => Colour::Green,
         System::Omnipaxos => Colour::Violet,
         System::Floor | System::FloorSingle => Colour::Grey,

@@ -129,8 +129,8 @@ fn the_map_on_openraft_is_compared_with_the_map_on_leasehold_that_makes_the_same
     let mut report = report();
     let work = report.measured[0].work.clone();
     for (system, rate) in [
-        (System::LeaseholdMap, 900.0),
-        (System::LeaseholdMapSingle, 100.0),
+        (System::LeaseholdMapLease, 900.0),
+        (System::LeaseholdMapSingleLease, 100.0),
         (System::Openraft, 300.0),
         (System::OpenraftSingle, 200.0),
     ] {

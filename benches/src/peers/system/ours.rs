@@ -37,6 +37,9 @@ pub(super) fn measure(work: &Work, system: System, place: &Place) -> Result<Outc
     if work.kind == Kind::Mixed {
         settings += "groups = 3\n";
     }
+    if system.has_lease_reads() {
+        settings += "lease_reads = true\n";
+    }
     let mut servers = start(system, &settings, place)?;
     let mut destination = servers.destination()?;
     destination.datagram_bytes = datagram_bytes.unwrap_or(destination.datagram_bytes);

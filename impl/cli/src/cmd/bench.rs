@@ -96,6 +96,9 @@ pub(crate) struct Arguments {
     /// Maximum number of updates in flight at the leader (with --servers)
     #[arg(long, value_name = "N", requires = "servers", value_parser = clap::value_parser!(u32).range(1..=65_536))]
     window: Option<u32>,
+    /// Let the leader answer reads under its lease; by default a quorum confirms each read (with --servers)
+    #[arg(long, requires = "servers", conflicts_with_all = ["config", "addresses"])]
+    lease_reads: bool,
     /// Write traces for `leasehold verify` to this new directory (with --servers)
     #[arg(long, value_name = "DIRECTORY", requires = "servers")]
     trace: Option<PathBuf>,
@@ -251,6 +254,7 @@ fn directory_of(arguments: &Arguments) -> Result<BenchDirectory, Failure> {
 /// Servers to be started for the measurement.
 fn own_servers(arguments: &Arguments, count: u8, within: &Path) -> Result<LocalServers, Failure> {
     let mut settings = arguments.window.map_or(String::new(), |window| format!("window = {window}\n"));
+    settings += &format!("lease_reads = {}\n", arguments.lease_reads);
     if let Some(trace) = &arguments.trace {
         // The directory must be new, or the traces of two clusters would be verified as one.
         let made = fs::create_dir(trace).and_then(|()| trace.canonicalize()).map_err(|error| {

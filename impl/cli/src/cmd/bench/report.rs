@@ -45,6 +45,7 @@ pub(super) struct Report {
     all: Histogram<u64>,
     updates: Histogram<u64>,
     reads: Histogram<u64>,
+    kind_of_reads: &'static str,
     servers: Vec<Option<Server>>,
     load_cpus: Option<f64>,
     machine_busy: Option<f64>,
@@ -78,6 +79,7 @@ impl Report {
             all: measured.all(),
             updates: measured.updates.clone(),
             reads: measured.reads.clone(),
+            kind_of_reads: if arguments.lease_reads { "lease reads" } else { "reads" },
             servers,
             load_cpus,
             machine_busy: before.usage.machine_busy(&after.usage),
@@ -135,6 +137,7 @@ impl Report {
             "data": self.directory.as_ref().map(|directory| directory.path.display().to_string()),
             "authenticated": self.authenticated,
             "read_share": arguments.read_share,
+            "lease_reads": arguments.servers.map(|_| arguments.lease_reads),
             "rate": arguments.rate,
             "seconds": self.seconds,
             "ops": self.operations,
@@ -179,7 +182,7 @@ impl Report {
             self.unfinished
         );
         let mut latency = table(["LATENCY, µs", "COUNT", "p50", "p90", "p99", "p99.9", "MAX"]);
-        for (name, histogram) in [("updates", &self.updates), ("reads", &self.reads)] {
+        for (name, histogram) in [("updates", &self.updates), (self.kind_of_reads, &self.reads)] {
             if !histogram.is_empty() {
                 let quantiles = QUANTILES.map(|(_, part)| format!("{:.0}", micros(histogram, part)));
                 latency.add_row([name.to_owned(), histogram.len().to_string()].into_iter().chain(quantiles));
