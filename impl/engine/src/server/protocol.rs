@@ -7,4 +7,5 @@ pub(crate) mod execute;
 pub(crate) mod journal;
 pub(crate) mod leadership;
 pub(crate) mod slow_leaders;
+mod read_rounds;
 pub(crate) mod tracing;

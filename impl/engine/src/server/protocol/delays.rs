@@ -6,6 +6,7 @@ use litemap::LiteMap;
 use spec::internal::timeouts::{Forwarded, Stall};
 use spec::{LocalTime, Message, Role, ServerId, ServerSet, Slot, Span};
 
+use super::read_rounds::ReadRounds;
 use crate::clock::millis;
 use crate::handlers::Replica;
 use crate::payload::Payload;
@@ -41,6 +42,7 @@ impl DiskDelays {
 /// A group's messages that are not answered yet.
 #[derive(Debug, Default)]
 pub(crate) struct InTransit {
+    pub(crate) read_rounds: ReadRounds,
     /// The candidate that was last promised something, and the parts of that promise.
     promise: Option<(ServerId, Vec<Key>)>,
     /// A leader's oldest proposal, and the servers that have had a whole copy of it.
