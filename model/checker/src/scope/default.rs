@@ -411,7 +411,29 @@ pub(super) const PROTOCOL: &[Scope] = &[
         crashes: 1,
         crashes_together: Some(1),
         lease: Some(ANY_PACE),
-        probes: &[CRASHES, "a read waits at a lease holder that lacks an acknowledged update"],
+        probes: &[CRASHES, "a read is served after a round"],
+        ..QUORUM_READS
+    },
+    Scope {
+        name: "any-clocks-members",
+        purpose: "reads are fresh whatever the clocks do, while a new server replaces one of two members",
+        founders: Some(2),
+        change: Some((1, 2)),
+        slots: 2,
+        candidates: None,
+        lease: Some(ANY_PACE),
+        probes: &[MEMBERS, "a lease holder's read is served after a round"],
+        ..QUORUM_READS
+    },
+    Scope {
+        name: "any-clocks-lost",
+        large: true,
+        purpose: "reads are fresh whatever the clocks do, while a server recovers its lost disk",
+        rounds: 1,
+        reads: 1,
+        wipes: 1,
+        lease: Some(ANY_PACE),
+        probes: &[LOST_DISKS, "a read is served after a round"],
         ..QUORUM_READS
     },
     Scope {

@@ -52,6 +52,8 @@ const TOPICS: &[(&str, &[&str])] = &[
             "confirmed-lease",
             "any-clocks",
             "any-clocks-crash",
+            "any-clocks-members",
+            "any-clocks-lost",
             "read-queue",
             "reads-crash",
             "reads-pre-votes",

@@ -234,19 +234,6 @@ pub const LIMITS: &[Probe] = &[
             Slot::NONE < epoch(step.was()) && epoch(step.was()) < epoch(step.is())
         },
     },
-    Probe {
-        name: "a lease holder's read is served after a round",
-        witnessed: |step| {
-            step.was().holder && step.serves() && matches!(step.message(), Some(Message::Grant { .. }))
-        },
-    },
-    Probe {
-        name: "a read waits at a lease holder that lacks an acknowledged update",
-        witnessed: |step| {
-            let lacks = step.is().replica.applied() < step.before.ghost.visible;
-            step.input == Input::Read && step.is().holder && lacks && !step.serves()
-        },
-    },
 ];
 
 fn leading(node: &Node) -> Option<&Leading<Value>> {

@@ -329,10 +329,24 @@ pub(super) const PROTOCOL: &[Probe] = &[
         name: "a server restarts from a snapshot",
         witnessed: |step| matches!(step.input, Input::Crash(_)) && step.restores(),
     },
+    Probe {
+        name: "a lease holder's read is served after a round",
+        witnessed: |step| {
+            step.was().holder && step.serves() && matches!(step.message(), Some(Message::Grant { .. }))
+        },
+    },
+    Probe {
+        name: "a read waits at a lease holder that lacks an acknowledged update",
+        witnessed: |step| {
+            let lacks = step.is().replica.applied() < step.before.ghost.visible;
+            step.input == Input::Read && step.is().holder && lacks && !step.serves()
+        },
+    },
 ];
 
 /// The probes that look at a second server or at the ghost. The reduced search shows a step to all others only once.
-pub(crate) const OF_OTHERS: [&str; 3] = [
+pub(crate) const OF_OTHERS: [&str; 4] = [
+    "a read waits at a lease holder that lacks an acknowledged update",
     "the lease moves to another server",
     "a restarted leader meets a grant of its old view",
     "an older view completes a value under a lease",
@@ -341,6 +355,7 @@ pub(crate) const OF_OTHERS: [&str; 3] = [
 /// Whether one of [`OF_OTHERS`] may witness a step.
 pub(crate) fn may_look_at_others(was: &Node, input: Input, local: &Local) -> bool {
     (!was.holder && local.node.holder)
+        || (input == Input::Read && was.holder)
         || (matches!(input, Input::Crash(_)) && has_rounds(was))
         || local.events.iter().any(|event| matches!(event, Event::Voted(..)))
 }
