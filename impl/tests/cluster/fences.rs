@@ -87,7 +87,10 @@ impl Withheld {
     fn start() -> Self {
         let to = Arc::new(AtomicU8::new(NOBODY));
         let withheld = Arc::clone(&to);
-        let servers = Cluster::of(3).relayed(move |_, to, _| withheld.load(Ordering::SeqCst) != to).start();
+        let servers = Cluster::of(3)
+            .settings("lease_reads = true")
+            .relayed(move |_, to, _| withheld.load(Ordering::SeqCst) != to)
+            .start();
         Self { servers, to }
     }
 

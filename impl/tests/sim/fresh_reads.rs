@@ -48,6 +48,15 @@ fn run(seed: u64, groups: u16) -> Result<[u64; 2], String> {
     run_plan(&plan(seed), groups)
 }
 
+/// Like [`run`]. A seed that draws no lease reads also runs without them, and then every read must ask its server.
+fn run_both(seed: u64, groups: u16) -> Result<[u64; 2], String> {
+    if !Plan::of_seed(seed).lease_reads {
+        let [at_once, _] = run_plan(&Plan { lease_reads: false, ..plan(seed) }, groups)?;
+        assert_eq!(at_once, 0, "seed {seed}: a read under a lease, although lease reads are off");
+    }
+    run(seed, groups)
+}
+
 fn run_plan(plan: &Plan, groups: u16) -> Result<[u64; 2], String> {
     let seed = plan.seed;
     let mut subject = machines::subject(seed);
@@ -63,25 +72,15 @@ fn run_plan(plan: &Plan, groups: u16) -> Result<[u64; 2], String> {
 #[needs::long]
 #[test]
 fn fresh_reads_are_linearizable_between_any_two_effects() {
-    let counts = seeds::run(seeds::chosen(10), |seed| run(seed, 1));
+    let counts = seeds::run(seeds::chosen(10), |seed| run_both(seed, 1));
     seeds::assert_nearly_all(&counts, |&[at_once, after_asking]| at_once > 0 && after_asking > 0);
-}
-
-#[needs::long]
-#[test]
-fn without_lease_reads_every_fresh_read_asks_its_server() {
-    let counts = seeds::run(seeds::chosen(6), |seed| {
-        let (plan, groups) = (Plan { lease_reads: false, ..plan(seed) }, if seed % 3 == 2 { 3 } else { 1 });
-        run_plan(&plan, groups).inspect(|&[at_once, _]| assert_eq!(at_once, 0, "a read under a lease"))
-    });
-    seeds::assert_nearly_all(&counts, |&[_, after_asking]| after_asking > 0);
 }
 
 #[needs::long]
 #[test]
 fn fresh_reads_behind_several_leaders_ask_their_servers() {
     let counts = seeds::run(seeds::chosen(3), |seed| {
-        run(seed, 3).inspect(|&[at_once, _]| assert_eq!(at_once, 0, "a read under one group's lease"))
+        run_both(seed, 3).inspect(|&[at_once, _]| assert_eq!(at_once, 0, "a read under one group's lease"))
     });
     seeds::assert_nearly_all(&counts, |&[_, after_asking]| after_asking > 0);
 }

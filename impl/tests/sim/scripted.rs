@@ -227,7 +227,8 @@ fn a_server_whose_background_sync_hangs_says_so_and_is_counted_as_down() {
 /// One client of the leader, on sound links, that pauses for up to `think_ms` between updates.
 fn with_one_client(think_ms: i64) -> World {
     let plan = Plan { clients: 1, reads_percent: 0, clients_think: millis(think_ms), ..calm(10_000).plan };
-    let mut world = ledger_world(&Plan { datagram_bytes: 1_400, ..plan });
+    // The servers' own programs read too, and their reads are to cost no round.
+    let mut world = ledger_world(&Plan { datagram_bytes: 1_400, lease_reads: true, ..plan });
     world.next_fault = i64::MAX;
     world.links.troubled = false;
     world.servers.iter().for_each(|server| server.hardware.borrow_mut().troubled = false);

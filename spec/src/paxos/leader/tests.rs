@@ -196,7 +196,7 @@ fn frequent_renewals_cost_neither_the_lease_nor_the_view_while_answers_take_most
 
 #[test]
 fn a_lease_read_does_not_wait_for_a_slot_that_is_chosen_beyond_a_gap() {
-    let mut replica = leader(Config::new(ME, 3, Span(1_000)));
+    let mut replica = leader(Config { lease_reads: true, ..Config::new(ME, 3, Span(1_000)) });
     renew(&mut replica);
     submit(&mut replica, [1, 2]);
     choose(&mut replica, 2);

@@ -86,7 +86,8 @@ fn a_fresh_read_at_any_server_sees_every_acknowledged_update_also_behind_several
 
 #[test]
 fn a_fresh_read_under_a_lease_is_ready_at_once_and_is_discarded_if_the_node_stops_meanwhile() {
-    let mut all = Counters::of(1, 0, None);
+    let mut all = Counters::stopped(Cluster::of(1).settings("lease_reads = true").prepare(), 1, None);
+    all.start(0);
     all.add(0, 2);
     let (handle, shared) = (all.nodes[&0].handle(), all.knobs[&0].clone());
     wait_until("it needs no step of the server", || {
