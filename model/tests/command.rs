@@ -680,7 +680,7 @@ fn what_is_wrong_with_the_file_of_a_scope_is_told_with_its_line() {
 #[test]
 fn a_slip_of_the_finger_is_understood_and_nonsense_is_not() {
     assert!(refused(&["check", "agrement"]).contains("did you mean 'agreement'"));
-    assert!(refused(&["check", "confirmed"]).contains("did you mean 'confirmed-reads'"));
+    assert!(refused(&["check", "confirmed"]).contains("did you mean 'confirmed-lease'"));
     assert!(!refused(&["check", "xyzzy"]).contains("did you mean"));
     assert!(refused(&["check", "--variant", "grant-forgoten"]).contains("did you mean 'grant-forgotten'"));
 }
