@@ -309,7 +309,7 @@ fn the_explorer_shows_properties_as_holding_once_every_state_was_visited() {
 pub(crate) struct Explorer {
     /// The lines that it printed.
     pub(crate) links: Vec<String>,
-    _process: KillOnDrop,
+    pub(crate) process: KillOnDrop,
 }
 
 impl Explorer {
@@ -322,10 +322,7 @@ impl Explorer {
         explore.current_dir(directory);
         let mut process = KillOnDrop(explore.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap());
         let lines = BufReader::new(process.0.stdout.take().unwrap()).lines();
-        Self {
-            links: lines.take(2).map(|line| line.expect("it prints two links")).collect(),
-            _process: process,
-        }
+        Self { links: lines.take(2).map(|line| line.expect("it prints two links")).collect(), process }
     }
 
     pub(crate) fn connect(&self) -> TcpStream {
@@ -347,7 +344,7 @@ impl Explorer {
 }
 
 /// A process that ends with the test.
-struct KillOnDrop(Child);
+pub(crate) struct KillOnDrop(pub(crate) Child);
 
 impl Drop for KillOnDrop {
     fn drop(&mut self) {

@@ -82,6 +82,58 @@ fn every_connection_is_answered_while_others_are_silent_or_send_nonsense() {
 }
 
 #[test]
+fn a_foreign_host_or_origin_is_refused_and_starts_no_search() {
+    let explorer = Explorer::start(&["forwarding"]);
+    let status = |request: &str, headers: &str| {
+        let mut stream = explorer.connect();
+        write!(stream, "{request} HTTP/1.1\r\n{headers}\r\n\r\n").unwrap();
+        std::io::read_to_string(stream).unwrap().split(' ').nth(1).unwrap().to_owned()
+    };
+    for (headers, expected) in [
+        ("Host: other.example:3000", "421"),
+        ("Host: localhost.other.example", "421"),
+        ("Host: 127.0.0.1.other.example", "421"),
+        ("Host: localhost\r\nHost: other.example", "400"),
+        ("Accept: */*", "400"),
+        ("Host: localhost:3000\r\nOrigin: http://other.example", "403"),
+        ("Host: localhost:3000\r\norigin: http://localhost:3001", "403"),
+        ("Host: localhost:3000\r\nOrigin: null", "403"),
+    ] {
+        for request in ["GET /", "GET /stateright", "GET /.status", "POST /.runtocompletion"] {
+            assert_eq!(status(request, headers), expected, "{request} with {headers}");
+        }
+    }
+    let search = || explorer.json("/.status")["recent_path"].to_string();
+    assert!(search().contains("No search yet"), "{}", search());
+    for host in ["localhost", "127.0.0.1:3000", "[::1]", "[::1]:3000"] {
+        assert_eq!(
+            status("POST /.runtocompletion", &format!("Host: {host}\r\nOrigin: http://{host}")),
+            "200"
+        );
+    }
+    assert!(!search().contains("No search yet"));
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn only_the_guarded_port_is_at_an_address_that_a_site_could_guess() {
+    const LISTENS: &str = "0A";
+    let explorer = Explorer::start(&["forwarding"]);
+    assert_eq!(steps(&explorer, "").len(), 1);
+    let own = std::path::Path::new("/proc").join(explorer.process.0.id().to_string());
+    let files =
+        std::fs::read_dir(own.join("fd")).unwrap().filter_map(|it| it.unwrap().path().read_link().ok());
+    let files: HashSet<_> = files.map(|it| it.display().to_string()).collect();
+    let sockets =
+        ["tcp", "tcp6"].map(|it| std::fs::read_to_string(own.join("net").join(it)).unwrap_or_default());
+    let rows = sockets.iter().flat_map(|it| it.lines()).map(|row| row.split_whitespace().collect::<Vec<_>>());
+    let ports = rows.filter(|row| row[3] == LISTENS && files.contains(&format!("socket:[{}]", row[9])));
+    let localhost = format!("{:08X}:", u32::from_ne_bytes([127, 0, 0, 1]));
+    let (usual, hidden): (Vec<_>, Vec<_>) = ports.partition(|row| row[1].starts_with(&localhost));
+    assert_eq!((usual.len(), hidden.len()), (1, 1));
+}
+
+#[test]
 fn no_file_of_the_current_directory_is_served() {
     let folder = directory("foreign/ui");
     let files = [

@@ -6,7 +6,7 @@
 //! property is shown as holding only when that has visited every state.
 
 use std::fmt::Debug;
-use std::hash::Hash;
+use std::hash::{BuildHasher, Hash, RandomState};
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::sync::atomic::Ordering;
@@ -213,9 +213,12 @@ pub(super) fn laid_out(page: &[u8]) -> Vec<u8> {
     String::from_utf8_lossy(page).replace(LAYOUT.0, LAYOUT.1).replace(IGNORED.0, IGNORED.1).into()
 }
 
-/// An address for stateright's own server, which cannot choose one.
+/// An address for stateright's own server, which cannot choose one. That server checks no header, so its address is a random one of
+/// the loopback network, which no other site can guess. macOS has only one such address.
 fn spare() -> Result<SocketAddr, Error> {
-    let any = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
+    let [first, second, third, ..] = RandomState::new().hash_one(()).to_le_bytes();
+    let hidden = Ipv4Addr::new(127, first.clamp(1, 254), second, third);
+    let any = SocketAddr::from((if cfg!(target_os = "macos") { Ipv4Addr::LOCALHOST } else { hidden }, 0));
     listen(any)?.local_addr().map_err(|error| Error::Address(any, error))
 }
 
