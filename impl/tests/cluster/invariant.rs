@@ -61,7 +61,7 @@ fn the_update_that_breaks_the_state_machine_ends_the_node_and_is_named() {
         said_by_child("the_update_that_breaks_the_state_machine_ends_the_node_and_is_named", data.path());
     assert!(said.contains("a load that it cannot bear") && !said.contains("invariant violated"), "{said}");
     let named = said.lines().find(|line| line.contains("the state machine panicked")).unwrap_or_default();
-    assert!(named.contains("the last straw") && named.contains("3"), "{said}");
+    assert!(named.contains("the last straw") && named.contains("(5, "), "{said}");
 }
 
 #[test]

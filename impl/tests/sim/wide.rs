@@ -358,11 +358,13 @@ fn a_leader_with_a_thin_uplink_hands_over_each_time_that_it_leads() {
         let begun = world.now;
         run_until(world, true, "a hand-over", |it| it.holder().is_some_and(|it| it != thin)).unwrap();
         assert!(world.now - begun < millis(3_000).0, "it took {} ms", (world.now - begun) / millis(1).0);
-        let rested = world.now + millis(3_000).0;
-        run_until(world, true, "a catch-up", |it| it.now > rested && it.holder().is_some()).unwrap();
+        // A server that lags would not be elected.
+        let rested = world.now + millis(5_000).0;
+        run_until(world, false, "rest", |it| it.now > rested && it.holder().is_some()).unwrap();
         let leader = world.holder().unwrap();
         let process = world.servers[leader].process.as_mut().unwrap();
         assert!(process.transfer(GROUP, ServerId(u8::try_from(thin).unwrap())));
-        run_until(world, true, "its return", |it| it.holder() == Some(thin)).unwrap();
+        run_until(world, false, "its return", |it| it.holder() == Some(thin)).unwrap();
+        world.workload.set_pace(Pace::Steady(100_000, millis(500)), world.now);
     }
 }

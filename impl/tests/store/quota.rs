@@ -83,18 +83,15 @@ fn under_a_memory_cap_a_client_that_never_stops_is_refused_and_no_server_dies() 
 }
 
 #[test]
-fn the_first_quota_waits_for_every_server_and_reaches_groups_that_are_added_later() {
+fn the_first_quota_waits_for_no_server_that_is_down_and_reaches_groups_that_are_added_later() {
     let mut cluster = Cluster::of(3).production_lease().prepare();
     (0..2).for_each(|server| cluster.launch(server));
     let store = cluster.client().store();
     store.put("k", "v").wait().unwrap();
-    let impatient = cluster.client().with_timeout(TIMEOUT / 30).store();
-    assert!(!wait_for("the leader answers", || impatient.set_quota(4096).wait().ok()));
-    assert_eq!(store.usage().wait().unwrap()[&0].quota, None);
-
-    cluster.launch(2);
     let default = wait_for("there is a quota", || store.usage().wait().unwrap()[&0].quota);
     assert!(default >= 16 << 20, "{default}");
+
+    cluster.launch(2);
     assert!(store.set_quota(4_096_000).wait().unwrap());
     let group = store.add_group(None).wait().unwrap().unwrap();
     wait_until("a partition moves", || {

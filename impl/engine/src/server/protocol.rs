@@ -6,6 +6,6 @@ pub(crate) mod dispatch;
 pub(crate) mod execute;
 pub(crate) mod journal;
 pub(crate) mod leadership;
-pub(crate) mod slow_leaders;
 mod read_rounds;
+pub(crate) mod slow_leaders;
 pub(crate) mod tracing;

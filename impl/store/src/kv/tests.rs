@@ -276,8 +276,8 @@ fn a_restored_store_is_the_one_that_the_snapshot_was_taken_of() {
     assert_eq!(restored, store);
     restored.restore(&Store::default().snapshot().unwrap()).unwrap();
     assert_eq!(restored, Store::default());
-    let later = restored.restore(&[&[255; 9][..], &[1, 5]].concat()).unwrap_err();
-    assert!(later.to_string().contains("later release, in format 5"), "{later}");
+    let later = restored.restore(&[&[255; 9][..], &[1, 6]].concat()).unwrap_err();
+    assert!(later.to_string().contains("later release, in format 6"), "{later}");
 }
 
 #[test]

@@ -289,7 +289,7 @@ fn a_full_backlog_makes_the_node_busy_and_loses_nothing() {
         wait_until("it is chosen", || index >= 68 || node.status().unwrap().counters.applied > before);
     }
     assert_eq!(accepted.pop().unwrap().wait(), Err(NodeError::Busy));
-    assert_eq!(node.status().unwrap().counters.applied, 1 + 68, "64 MiB");
+    assert_eq!(node.status().unwrap().counters.applied, 2 + 68, "the switch, one update and 64 MiB");
     all.knobs[&0].hang_in("");
     assert_eq!(accepted.into_iter().filter_map(|it| it.wait().ok()).count(), 2 * 68);
     assert_eq!(node.read("").wait().unwrap(), b"137 by 0");

@@ -51,5 +51,5 @@ fn an_overdue_key_is_not_returned_and_holds_up_no_other() {
         assert!(ran.code == 24 && !ran.stdout.contains("valid"), "{ran:?}");
     }
     cluster.assert_says("kv get other", 0, &["fine"]);
-    cluster.assert_says("kv list other", 0, &["fine"]);
+    cluster.assert_says("kv list --prefix other", 0, &["fine"]);
 }
