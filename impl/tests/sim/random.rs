@@ -121,14 +121,6 @@ fn one_of_two_voters_whose_repair_cannot_end_is_recovered_and_nothing_is_lost() 
     run_ledger(Plan::of_seed(676_077_844), false).unwrap_or_else(|report| panic!("{report}"));
 }
 
-/// In this run five voters with a phase-2 quorum of four become four, and one of the four loses its disk.
-#[needs::long]
-#[test]
-fn a_lost_disk_is_recovered_after_a_removal_has_left_a_quorum_of_all_voters() {
-    let findings = run_under_circumstances(645_036_788).unwrap_or_else(|report| panic!("{report}"));
-    assert!(findings.disks_recovered > 0, "{findings:?}");
-}
-
 #[needs::long]
 #[test]
 fn a_run_follows_from_its_seed() {

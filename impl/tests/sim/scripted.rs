@@ -10,7 +10,7 @@ use leasehold_engine::server::GroupError;
 use leasehold_engine::trace::Memory;
 use leasehold_node::node::GROUP;
 use leasehold_store::kv::Store;
-use leasehold_testkit::internal::hardware::machine::Machine;
+use leasehold_testkit::internal::hardware::machine::{Machine, Order};
 use leasehold_testkit::internal::workloads::ledger;
 use leasehold_testkit::internal::world::workload::Pace;
 use leasehold_testkit::internal::world::{Faults, REST_WITHIN, World};
@@ -156,6 +156,22 @@ pub(crate) fn calmed(mut world: World) -> World {
     world.next_fault = i64::MAX;
     world.servers.iter().for_each(|server| server.hardware.borrow_mut().troubled = false);
     world
+}
+
+#[needs::long]
+#[test]
+fn a_lost_disk_is_recovered_after_a_removal_has_left_a_quorum_of_all_voters() {
+    let mut world = calmed(ledger_world(&Plan { servers: 5, phase2_quorum: Some(4), ..calm(12_000).plan }));
+    run_until(&mut world, 3_000);
+    let leader = world.leader.expect("somebody leads");
+    world.servers[leader].order = Some(Order::ChangeMembers(1));
+    run_until(&mut world, 7_000);
+    let leader = world.servers[world.leader.expect("somebody leads")].process.as_ref().unwrap();
+    let members = leader.replica(GROUP).unwrap().epoch().membership.clone();
+    assert_eq!((members.voters.len(), members.phase2_quorum), (4, 4));
+    world.wipe(members.voters.iter().next().unwrap().0.into());
+    let findings = world.run().unwrap_or_else(|report| panic!("{report}"));
+    assert_eq!(findings.disks_recovered, 1, "{findings:?}");
 }
 
 /// In some of these runs the spare meets its peers before they have a lineage, and has no reason to ask them again.

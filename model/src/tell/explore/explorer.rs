@@ -18,6 +18,7 @@ use model_checker::internal::is_skipped;
 use serde_json::{Value, json};
 use stateright::Model;
 
+use super::system::HAS_LOOPBACK_NETWORK;
 use super::walk::link;
 use super::{Error, broken, listen, narrated};
 use crate::search::{self, Engine, Outcome, Progress, Request};
@@ -214,11 +215,11 @@ pub(super) fn laid_out(page: &[u8]) -> Vec<u8> {
 }
 
 /// An address for stateright's own server, which cannot choose one. That server checks no header, so its address is a random one of
-/// the loopback network, which no other site can guess. macOS has only one such address.
+/// the loopback network, which no other site can guess.
 fn spare() -> Result<SocketAddr, Error> {
     let [first, second, third, ..] = RandomState::new().hash_one(()).to_le_bytes();
     let hidden = Ipv4Addr::new(127, first.clamp(1, 254), second, third);
-    let any = SocketAddr::from((if cfg!(target_os = "macos") { Ipv4Addr::LOCALHOST } else { hidden }, 0));
+    let any = SocketAddr::from((if HAS_LOOPBACK_NETWORK { hidden } else { Ipv4Addr::LOCALHOST }, 0));
     listen(any)?.local_addr().map_err(|error| Error::Address(any, error))
 }
 

@@ -85,7 +85,8 @@ fn a_guard_fails_once_a_tombstone_after_it_is_forgotten() {
 fn a_guard_fails_if_partitions_have_arrived_since() {
     let mut store = Store::shard(0, 2);
     store.apply(Slot(1), &switch_of_store().0);
-    let key = (0..).map(|it| format!("k{it}")).find(|key| partition_of(key.as_bytes(), 2) % 2 == 0).unwrap();
+    let is_here = |key: &String| partition_of(key.as_bytes(), 2).is_multiple_of(2);
+    let key = (0..).map(|it| format!("k{it}")).find(is_here).unwrap();
     let (guarded, moves) = (watch(&store, &key), vec![(1, Move { from: 1, to: 0 })]);
     apply(&mut store, 2, &Change::Prepare(Prepare { moves, ..Prepare::default() }));
     let id = TransactionId { coordinator: 0, slot: Slot(2) };
