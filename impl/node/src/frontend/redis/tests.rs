@@ -4,6 +4,7 @@ use std::assert_matches;
 use std::sync::Arc;
 
 use leasehold_engine::clock::millis;
+use leasehold_engine::internal::switch_of_store;
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_store::kv::{Reply, Store};
 use spec::{LocalTime, ServerId, Slot};
@@ -19,6 +20,13 @@ struct Server {
 }
 
 impl Server {
+    /// A store whose first update was the switch, as in any new cluster.
+    fn switched() -> Self {
+        let mut server = Self { updates: 1, ..Self::default() };
+        server.store.apply(Slot(1), &switch_of_store().0);
+        server
+    }
+
     fn serve(&mut self, session: &mut Session) -> String {
         let mut out = Vec::new();
         while let Some(request) = session.next(&mut out) {
@@ -151,14 +159,14 @@ fn keys_expire_and_their_lifetimes_are_told() {
 
 #[test]
 fn a_transaction_is_one_update_and_fails_if_a_watched_key_was_changed() {
-    let (mut server, mut ann, mut bob) = (Server::default(), session(), session());
+    let (mut server, mut ann, mut bob) = (Server::switched(), session(), session());
     let queued = "WATCH k none\nMULTI\nINCR k\nGET k\nPING\nSET x 1 NX\nSET x 2 NX";
     let said = "+OK +OK +QUEUED +QUEUED +QUEUED +QUEUED +QUEUED";
     server.say(&mut ann, "SET k 1");
     assert_eq!(server.say(&mut ann, queued), said);
-    assert_eq!((server.updates, server.say(&mut ann, "EXEC")), (1, "*5 :2 $1 2 +PONG +OK $-1".into()));
-    assert_eq!(server.updates, 2);
-    for change in ["SET k 2", "EXPIRE k 5", "DEL k", "SET none 1"] {
+    assert_eq!((server.updates, server.say(&mut ann, "EXEC")), (2, "*5 :2 $1 2 +PONG +OK $-1".into()));
+    assert_eq!(server.updates, 3);
+    for change in ["SET k 2", "EXPIRE k 5", "DEL k", "SET none 1", "SET none 1\nDEL none"] {
         server.say(&mut ann, "DEL none x\nSET k 2");
         assert_eq!(server.say(&mut ann, queued), said);
         server.say(&mut bob, change);
