@@ -1,4 +1,4 @@
-//! A group's [switch](spec::internal::switch): its entry in the log, and how far the log has come.
+//! A group's [switch](spec::internal::switch): how far the log has come, and this server's proposal.
 
 use spec::internal::switch::Stage;
 use spec::{Command, LocalTime, Outcome, RequestId};
@@ -6,34 +6,10 @@ use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use super::chain::{Provenance, marked_version, marker};
 use super::local_proposals::LocalProposals;
+use super::switch_marker::{OF_PROGRAM, OF_STORE, is_switch};
 use super::{Applied, NodeError};
 use crate::payload::Payload;
 use crate::storage::snapshot::Content;
-
-/// The switch is a marker with one of these versions, so a server of an earlier release never gives it to a program's state machine.
-/// The store has behaviour that begins with the switch, and is given its own. A wrapper that has begun to forward the
-/// store's extension gets that one later.
-const OF_PROGRAM: u32 = 0xFF57_1700;
-const OF_STORE: u32 = 0xFF57_1701;
-
-/// The switch that the store is given.
-#[must_use]
-pub fn switch_of_store() -> Payload {
-    marker(OF_STORE)
-}
-
-/// Whether a marker with this version is a switch.
-#[inline]
-pub(super) fn is_switch(version: u32) -> bool {
-    matches!(version, OF_PROGRAM | OF_STORE)
-}
-
-/// Whether an update is the switch that the store is given.
-#[inline]
-#[must_use]
-pub fn is_switch_of_store(update: &[u8]) -> bool {
-    marked_version(update) == Some(OF_STORE)
-}
 
 pub(crate) struct Switch {
     /// The version that this group's state machine needs.
