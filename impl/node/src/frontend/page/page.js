@@ -1,6 +1,6 @@
 // The status page: takes the server's stream and shows it. Everything that comes is set as text, never as markup.
 "use strict";
-const PLOT_MS = 300000, POINTS_MAX = 300, GAP_MS = 2500, EVENTS_MAX = 500, STALE_MS = 2500;
+const PLOT_MS = 300000, POINTS_MAX = 300, GAP_MS = 2500, EVENTS_MAX = 500, STALE_MS = 2500, RETRY_MS = 1000;
 const element = (id) => document.getElementById(id);
 const say = (id, text) => { element(id).textContent = text; };
 const whole = (number) => number.toLocaleString("en");
@@ -173,21 +173,38 @@ const happened = (event) => {
 
 // Events come before the first report, which says when the server started.
 let waiting = [];
-const stream = new EventSource("/events");
-stream.addEventListener("open", () => { work = null; });
-stream.addEventListener("happened", (message) => {
-  waiting.push(JSON.parse(message.data));
-});
-stream.addEventListener("report", (message) => {
-  show(JSON.parse(message.data));
-  waiting.splice(0).forEach(happened);
-});
+// Whether the server has refused the stream. A browser then does not try again by itself.
+let isRefused = false;
+const listen = () => {
+  const stream = new EventSource("/events");
+  let hasOpened = false;
+  stream.addEventListener("open", () => {
+    if (!hasOpened) element("events").replaceChildren(); // A new stream repeats all events.
+    hasOpened = true;
+    [work, isRefused] = [null, false];
+  });
+  stream.addEventListener("happened", (message) => {
+    waiting.push(JSON.parse(message.data));
+  });
+  stream.addEventListener("report", (message) => {
+    show(JSON.parse(message.data));
+    waiting.splice(0).forEach(happened);
+  });
+  stream.addEventListener("error", () => {
+    const isClosed = stream.readyState === EventSource.CLOSED;
+    if (isClosed) setTimeout(listen, RETRY_MS);
+    if (isClosed === isRefused) return;
+    isRefused = isClosed;
+    forget();
+  });
+};
+listen();
 
 // Nobody knows whether what was true when the server was last heard still is: who leads, above all.
 const forget = () => {
   document.body.classList.add("stale");
   document.title = "silent: Leasehold";
-  decide(`Nothing heard from this server since ${time(heardAt)}`, "bad");
+  decide(isRefused ? "This page has too many viewers: waiting for one to leave" : `Nothing heard from this server since ${time(heardAt)}`, "bad");
   ["role", "lease", "uptime"].forEach((id) => say(id, "unknown"));
   ["view", "clocks", "boots"].forEach((id) => say(id, ""));
   element("lease-bar").style.width = "0";
