@@ -33,7 +33,7 @@ gaps() {
     said=$(prlimit --cpu="$CPU_SECONDS" --core=0 "$MODEL" check "$1" --workers 1) || code=$?
     case $code/$said in
         0/*) echo "$1 holds" ;;
-        *BROKEN*) echo "$1 FAILED" ;;
+        *VIOLATED*) echo "$1 FAILED" ;;
         137/* | 14/*'more different messages'*) echo "$1 too large" ;;
         12/*) echo "$1 never meet" ;;
         *) echo "$1 FAILED" ;;

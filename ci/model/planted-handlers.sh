@@ -34,11 +34,11 @@ for name in "${names[@]}"; do
     harm=$(sed -n 's/^Harm: //p' "$patch")
     if [[ -n $harm ]]; then
         model check "$harm" --skip refinement >"$work/$name.harm.log" || true
-        grep -q BROKEN "$work/$name.harm.log" || missed+=("$work/$name.harm.log")
+        grep -q VIOLATED "$work/$name.harm.log" || missed+=("$work/$name.harm.log")
     fi
     patch --quiet --reverse --directory "$work/sources" --strip 1 <"$patch"
     if [[ $code =~ ^(${expected:-$VIOLATED|$STUCK})$ ]] && grep -qE "$(sed -n 's/^Complaint: //p' "$patch")" "$log"; then
-        echo "$name: exit code $code$(grep -m 1 BROKEN "$log" | sed 's/ .*BROKEN//')"
+        echo "$name: exit code $code$(grep -m 1 VIOLATED "$log" | sed 's/ .*VIOLATED//')"
     else
         missed+=("$log")
     fi

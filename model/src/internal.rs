@@ -1,6 +1,7 @@
 //! What only the `model` command needs. No release promises any of it.
 
 pub use crate::simulate::bounds::guided;
+pub use crate::tell::explore::export::export_recorded;
 pub use crate::tell::explore::recorded::Explorer;
 pub use crate::tell::explore::server::refusing_rule;
 pub use crate::tell::explore::tour::{stops, tour_page, world_of};

@@ -8,6 +8,7 @@ pub mod explore;
 pub mod html;
 pub mod itf;
 mod lasso;
+mod narration;
 pub mod notation;
 pub mod page;
 mod phrases;

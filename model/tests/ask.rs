@@ -6,8 +6,10 @@ use model::ask::{Ask, State};
 use model::exit::Exit;
 use model::scope::{self, Scope};
 use model::search::Engine;
+use model::state::MessageRef;
+use model::step::Input;
 use serde_json::{Value, json};
-use spec::{Role, View};
+use spec::{Message, Role, View};
 
 use crate::command::{directory, json, printed, refused, text};
 
@@ -42,6 +44,26 @@ fn every_engine_answers_always_and_sometimes_with_a_shortest_run() {
             (false, Some(0)),
         ];
         assert_eq!(found, expected, "{engine:?}");
+    }
+}
+
+#[test]
+fn every_engine_checks_invariants_of_steps_and_of_messages() {
+    let is_prepare = |sent: &MessageRef| matches!(sent.message, Message::Prepare { .. });
+    for engine in ENGINES {
+        let ask = Ask::new(&Scope { servers: 2, slots: 0, updates: 0, ..Scope::custom() }).engine(engine);
+        let answers = [
+            ask.every_step("rises", |it| it.before().durable.promised <= it.after().durable.promised),
+            ask.every_step("stays", |it| it.before().durable.promised == it.after().durable.promised),
+            ask.every_step("silent", |it| it.input() != Input::Elect || it.sent().is_empty()),
+            ask.always_with_messages("asked", move |_, sent| sent.is_empty() || sent.iter().any(is_prepare)),
+            // Only a search that keeps different networks apart sees a state without some message.
+            ask.always_with_messages("answered", move |_, sent| {
+                sent.is_empty() || !sent.iter().all(is_prepare)
+            }),
+        ];
+        let found = answers.map(|it| it.unwrap().run.map(|run| run.steps()));
+        assert_eq!(found, [None, Some(2), Some(1), None, Some(1)], "{engine:?}");
     }
 }
 

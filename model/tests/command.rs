@@ -140,10 +140,25 @@ fn check_stops_at_the_first_violation_unless_it_is_to_go_on() {
     let said = printed(&arguments, Exit::NotReached);
     assert_eq!(said.matches("is violated after").count(), 1, "{said}");
     assert!(said.contains("--keep-going") && !said.contains("\nforwarding "), "{said}");
+    assert!(said.contains("The safety properties that were checked hold in all 2 scopes"), "{said}");
     let said = printed(&[&arguments[..], &["--keep-going"]].concat(), Exit::NotReached);
     assert!(!said.contains("--keep-going") && said.contains("\nforwarding "), "{said}");
     let report = json(&[&arguments[..], &["--json"]].concat(), Exit::NotReached);
     assert_eq!((&report["complete"], &report["counts"]), (&json!(true), &json!("state sets")));
+}
+
+#[test]
+fn a_violation_of_safety_is_reported_although_one_of_progress_is_found_first() {
+    let scopes =
+        [("stuck", "like = \"recovers\"\nmessage_max = 1"), ("unsafe", "quorums = [1, 1]\nslots = 1")];
+    let files = scopes.map(|(name, bounds)| {
+        let file = directory("safety-first").join(name).with_extension("toml");
+        std::fs::write(&file, bounds).unwrap();
+        file
+    });
+    let said = printed(&["check", text(&files[0]), text(&files[1]), "--threads", "1"], Exit::Violated);
+    assert!(said.contains("Scope unsafe.toml: ") && said.contains("Progress is violated too"), "{said}");
+    assert_eq!(said.matches("is violated after").count(), 1, "{said}");
 }
 
 #[test]
@@ -155,7 +170,7 @@ fn a_default_check_that_is_cut_short_claims_nothing() {
 
 #[test]
 fn no_lasting_fault_is_claimed_where_none_leaves_a_quorum() {
-    assert!(!printed(&["check", "every-message", "--verbose"], Exit::Done).contains("lasting fault"));
+    assert!(!printed(&["check", "every-message", "--verbose"], Exit::Done).contains("lasting"));
 }
 
 #[test]
@@ -280,8 +295,13 @@ fn both_pages_name_what_a_state_breaks_and_claim_nothing_else() {
             steps.as_array().unwrap().iter().find(|step| step["actionIndex"].as_u64() == place.parse().ok());
         let (step, last) = (step.expect("the path can be followed"), depth + 1 == places.len());
         assert_eq!(lists(step), last, "{step}");
-        let why = "Broken in this state: <b>agreement</b>. Slot ";
-        assert_eq!(step["svg"].as_str().expect("there is a diagram").contains(why), last, "{step}");
+        let (why, selected) =
+            ("Violated in this state: <b>agreement</b>. Slot ", ask(&format!("/.step{before}/{place}")));
+        assert_eq!(
+            (selected["explanation"].as_str().unwrap().contains(why), lists(&selected)),
+            (last, last),
+            "{selected}"
+        );
         // The page shows a property as holding here if it is listed with a path to another state.
         let here = json!(places[..=depth].join("/"));
         assert!(step["properties"].as_array().unwrap().iter().all(|listed| listed[2] == here), "{step}");
@@ -321,8 +341,10 @@ impl Explorer {
         let mut explore = command(&[&["explore", "--address", "127.0.0.1:0"], arguments].concat());
         explore.current_dir(directory);
         let mut process = KillOnDrop(explore.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap());
-        let lines = BufReader::new(process.0.stdout.take().unwrap()).lines();
-        Self { links: lines.take(2).map(|line| line.expect("it prints two links")).collect(), process }
+        // The links are written at once. A trace without a scope has only one.
+        let mut output = BufReader::new(process.0.stdout.take().unwrap());
+        let links = String::from_utf8_lossy(output.fill_buf().unwrap()).lines().map(String::from).collect();
+        Self { links, process }
     }
 
     pub(crate) fn connect(&self) -> TcpStream {
@@ -662,10 +684,10 @@ fn what_is_wrong_with_the_file_of_a_scope_is_told_with_its_line() {
         ("like = 3", "line 1: like must be"),
         ("crashes = 1\nservers = 9", "line 2: servers must be 1 to 5, and not 9"),
         ("servers = 2\n\nviews = 3", "line 3: 3 views need"),
-        ("slots = 1\nquorums = [1, 1]", "line 2: quorums: each quorum"),
+        ("slots = 1\nquorums = [4, 1]", "line 2: quorums must be 1 to 3, and not 4"),
         (
-            "slots = 1\n[lease]\nlease_term = 8\ngrant_term = 8\nslow = 2\nfast = 3",
-            "line 2: lease: the grant",
+            "slots = 1\n[lease]\nlease_term = 8\ngrant_term = 7\nslow = 2\nfast = 3",
+            "line 2: lease: grant_term is below",
         ),
     ] {
         std::fs::write(&file, content).expect("it is writable");

@@ -34,3 +34,20 @@ fn a_memory_limit_leaves_a_small_model_incomplete() {
         (Some("the search would exceed its memory limit"), vec![])
     );
 }
+
+#[needs::long]
+#[test]
+fn no_claim_of_progress_is_checked_once_progress_is_skipped() {
+    for (variant, is_stuck) in
+        [("hung-leader-stays", true), ("trimmed-as-executed", true), ("origin-ignored", false)]
+    {
+        let mut all = DECISIONS.iter().flat_map(|model| model.mistakes.iter().map(move |it| (model, *it)));
+        let (model, mistake) = all.find(|(_, it)| it.name == variant).unwrap();
+        let found = [false, true].map(|skips_progress| {
+            (model.explore)(Task { mistake: Some(mistake), skips_progress, ..Task::default() })
+                .run
+                .map(|it| it.is_stuck)
+        });
+        assert_eq!(found, [Some(is_stuck), (!is_stuck).then_some(false)], "{variant}");
+    }
+}

@@ -21,15 +21,14 @@ fn steps(explorer: &Explorer, path: &str) -> Vec<Value> {
 #[test]
 fn a_failure_of_progress_is_drawn_with_its_cycle_its_fault_and_a_key() {
     let explorer = Explorer::start(&["--variant", "deaf-candidate-hears"]);
-    let (before, last) = explorer.links[0].split_once("#/steps/").unwrap().1.rsplit_once('/').unwrap();
-    let step = &steps(&explorer, before)[last.parse::<usize>().unwrap()];
-    let (key, rest) = step["svg"].as_str().unwrap().split_once("<svg").unwrap();
-    let drawing = rest.split_once("</svg>").unwrap().0;
+    let path = explorer.links[0].split_once("#/steps/").unwrap().1;
+    let key = explorer.json(&format!("/.step/{path}"))["explanation"].to_string();
+    let drawing = explorer.json(&format!("/.trace/{path}"))["svg"].to_string();
     for words in ["Lasting fault: server", "The cycle, which repeats", ", hears)", "lost: "] {
         assert!(drawing.contains(words), "{words}: {drawing}");
     }
     assert!(
-        key.contains("ballot") && key.contains("before the run") && key.contains("hears the receiver"),
+        key.contains("ballot") && key.contains("before the trace") && key.contains("hears the receiver"),
         "{key}"
     );
 }
@@ -65,6 +64,38 @@ fn states_read_alike_only_if_they_are_equal_and_a_step_beyond_the_bounds_says_so
     assert!(reasons.iter().any(|it| it.ends_with("(changes nothing)")), "{reasons:?}");
     assert!(!explorer.ask("GET", "/stateright").contains("ignored by model"));
     assert!(explorer.ask("GET", "/app.js").contains("No verdict yet"));
+}
+
+#[test]
+fn the_default_scope_has_leases_and_values_and_a_link_ends_before_an_impossible_step() {
+    let explorer = Explorer::start(&[]);
+    let properties = explorer.json("/.status")["properties"].to_string();
+    assert!(properties.contains("agreement") && properties.contains("lease exclusivity"), "{properties}");
+    let trace = explorer.json("/.trace/0/0/99/0");
+    assert_eq!((trace["steps"].as_array().unwrap().len(), trace["rows"].as_array().unwrap().len()), (2, 2));
+    let state = explorer.json("/.step/0")["state"].to_string();
+    assert!(state.contains("server 2: Has promised nothing yet") && !state.contains('{'), "{state}");
+    assert!(explorer.ask("GET", "/app.js").contains("showLink(app)"));
+    assert!(explorer.ask("GET", "/stateright").contains("const showLink"));
+}
+
+#[test]
+fn the_link_to_the_explorer_keeps_the_steps_around_a_lost_message() {
+    let explorer = Explorer::start(&["lease-restart"]);
+    let take = |run: &str, words: &str| {
+        let next = explorer.json(&format!("/place?run={run}"))["next"].take();
+        let step =
+            next.as_array().unwrap().iter().find(|it| it["words"].as_str().unwrap().starts_with(words));
+        step.unwrap()["step"].as_str().unwrap().to_owned()
+    };
+    let mut run = take("", "stands");
+    run = format!("{run}.x{}", take(&run, "Prepare"));
+    run = format!("{run}.{}", take(&run, "Prepare"));
+    let place = explorer.json(&format!("/place?run={run}"));
+    let theirs =
+        explorer.json(&format!("/.trace/0/{}", place["explorer"].as_str().unwrap().replace('.', "/")));
+    assert_eq!(theirs["steps"].as_array().unwrap().len(), 3);
+    assert_eq!(theirs["steps"][2]["action"], place["steps"][2]["words"]);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The page that `model explore --export` writes has no handlers. It must reach the same states as `check`, and find the same run.
+//! The page that `model explore --export` writes has no handlers. It must reach the same states as `check`, and play the same steps.
 //!
 //! Its script runs in Node.js here.
 
@@ -58,5 +58,50 @@ fn the_exported_page_finds_the_run_that_the_check_finds() {
         assert_eq!(found["steps"], fallen["counterexample"], "{variant}");
         assert_eq!(found["broken"][0]["name"], fallen["name"], "{variant}");
         assert!(found["rules"][0].is_string() || found["ends"].is_object(), "{variant}: {found}");
+    }
+}
+
+/// The data of the page of one trace.
+fn exported(file: &Path) -> Value {
+    let page = file.with_extension("html");
+    printed(model(&["explore", "--path"]).arg(file).arg("--export").arg(&page), Exit::Done);
+    let page = std::fs::read_to_string(page).unwrap();
+    let data = page.split_once("id=\"data\">").unwrap().1.split_once("</script>").unwrap().0;
+    let mut data: Value = serde_json::from_str(data).unwrap();
+    data["recorded"].as_object_mut().unwrap().values_mut().next().unwrap().take()
+}
+
+#[test]
+fn an_export_has_the_saved_steps_and_the_verdict_of_the_handlers() {
+    for (name, command, exit) in [
+        (
+            "variant",
+            "simulate --scope lease-restart --variant grant-forgotten --seed 3 --threads 1",
+            Exit::Violated,
+        ),
+        ("neither", "simulate --scope lease-rounds --walks 1 --seed 3 --threads 1", Exit::Done),
+        (
+            "long",
+            "simulate --long --seed 7 --walks 500 --variant thesis-promise-despite-lease",
+            Exit::Violated,
+        ),
+        ("small-model", "decisions --variant numbers-shared", Exit::Violated),
+    ] {
+        let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("exported-{name}.json"));
+        printed(model(&command.split(' ').collect::<Vec<_>>()).arg("--save").arg(&file), exit);
+        let (saved, page): (Value, _) =
+            (serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap(), exported(&file));
+        let (steps, played) = (saved["steps"].as_array().unwrap(), page["run"]["steps"].as_array().unwrap());
+        assert!(
+            !steps.is_empty()
+                && played.iter().map(|it| &it["words"]).eq(steps.iter().map(|it| &it["words"][0])),
+            "{name}"
+        );
+        let violated = page["states"][steps.len()]["broken"].as_array().unwrap();
+        assert_eq!(
+            violated.iter().any(|it| it["name"] == saved["property"]),
+            exit == Exit::Violated,
+            "{name}"
+        );
     }
 }

@@ -187,3 +187,24 @@ fn an_oversized_scope_file_or_line_is_refused_with_a_short_message() {
         assert!(said.len() < 1_000 && said.contains(cause), "{} bytes: {said:.300}", said.len());
     }
 }
+
+#[test]
+fn a_scope_file_may_be_unsafe_and_its_trace_shows_why() {
+    let drift =
+        "slots = 0\nupdates = 0\nrounds = 1\nlease = { lease_term = 4, grant_term = 4, slow = 2, fast = 4 }";
+    for (bounds, property, why) in [
+        ("servers = 4\nquorums = [2, 2]\nslots = 1", "agreement", "need not intersect"),
+        (drift, "lease exclusivity", "a grant can end before its lease"),
+    ] {
+        let [file, saved] =
+            ["toml", "json"].map(|it| crate::command::directory("unsafe").join(property).with_extension(it));
+        std::fs::write(&file, bounds).unwrap();
+        let (file, saved) = (crate::command::text(&file), crate::command::text(&saved));
+        let said = crate::command::printed(
+            &["check", "--scope", file, "--workers=1", "--save", saved],
+            Exit::Violated,
+        );
+        assert!(said.contains(&format!("'{property}' is violated after")) && said.contains(why), "{said}");
+        crate::command::printed(&["replay", saved], Exit::Violated);
+    }
+}

@@ -169,7 +169,7 @@ fn limits_reach_the_handlers_and_are_left_out_of_files_unless_set() {
     let config = limited.config(ServerId(0));
     assert_eq!((config.window, config.window_bytes, config.list_bytes), (2, 26, 75));
     assert_eq!((config.slots_ahead_max, config.waiting_max), (4, 5));
-    assert!(limited.bounds().contains("a window of 2 proposals"), "{}", limited.bounds());
+    assert!(limited.bounds().contains("window=2 "), "{}", limited.bounds());
     assert_eq!(serde_json::to_value(scope("")).unwrap().get("limits"), None);
 
     let refused = |change: fn(&mut Scope)| {

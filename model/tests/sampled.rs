@@ -1,9 +1,6 @@
 //! The sampled runs of `check`: what they draw, what they find, and their limits.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{BufRead, BufReader, Write};
-use std::net::TcpStream;
-use std::process::{Command, Stdio};
 
 use model::simulate::timed;
 use model_checker::internal::{Random, timed_scope};
@@ -58,21 +55,11 @@ fn replayed(file: &str, options: &str) -> (Option<i32>, serde_json::Value) {
     (code, serde_json::from_str(said.lines().next().unwrap()).unwrap_or_else(|_| panic!("{said}")))
 }
 
-/// What stateright's Explorer says of the last state of the link that `explore` prints.
-fn explored(file: &str) -> String {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_model"));
-    let mut server = command
-        .args(["explore", "--address=127.0.0.1:0", "--path", file])
-        .stdout(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let line = BufReader::new(server.stdout.take().unwrap()).lines().next().unwrap().unwrap();
-    let (address, path) = line.split_once("http://").unwrap().1.split_once("/stateright#/steps").unwrap();
-    let mut connection = TcpStream::connect(address).unwrap();
-    write!(connection, "GET /.states{} HTTP/1.0\r\n\r\n", path.strip_suffix("/0").unwrap()).unwrap();
-    let answer = std::io::read_to_string(connection).unwrap();
-    server.kill().and_then(|()| server.wait()).unwrap();
-    answer
+/// What stateright's Explorer has of a saved run: the whole trace, and its last step.
+fn explored(file: &str) -> [serde_json::Value; 2] {
+    let explorer = crate::command::Explorer::start(&["--path", file]);
+    let path = explorer.links[0].split_once("#/steps").unwrap().1;
+    ["trace", "step"].map(|route| explorer.json(&format!("/.{route}{path}")))
 }
 
 #[needs::long]
@@ -94,16 +81,43 @@ fn a_run_of_each_sampler_and_small_model_is_saved_replayed_and_shown_in_the_expl
         ("panic", "simulate --long --seed 7 --walks 500 --variant late-prepare-asserted"),
         ("timely", "simulate --timely-quorum --seed 7 --walks 200 --variant doubt-unseats"),
         ("whole-servers", "decisions --variant hung-leader-stays"),
-        ("small-model", "decisions --variant syncs-unknown"),
+        ("patience", "decisions --variant syncs-unknown"),
+        ("small-model", "decisions --variant read-before-check"),
     ] {
         let (code, file) = save(name, command);
         let (again, run) = replayed(&file, "");
         assert_eq!((code, again), (Some(10), Some(10)), "{name}");
         let saved: serde_json::Value = serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap();
         assert_eq!((&saved["steps"], &saved["why"]), (&run["steps"], &run["why"]), "{name}");
-        assert!(explored(&file).contains("It fails"), "{name}");
+        let ([trace, last], steps) = (explored(&file), saved["steps"].as_array().unwrap());
+        let listed = trace["steps"].as_array().unwrap()[1..].iter().map(|it| &it["action"]);
+        assert!(listed.eq(steps.iter().map(|it| &it["words"][0])), "{name}");
+        let (svg, state) = (trace["svg"].as_str().unwrap(), last["state"].as_str().unwrap());
+        assert!(
+            svg.contains(&format!(">{}</text>", steps.len())) && svg.contains("violated here: "),
+            "{name}"
+        );
+        assert!(last["explanation"].as_str().unwrap().contains("Violated in this state"), "{name}");
+        assert!(state.contains("server") && !state.contains(['{', '@']), "{name}: {state}");
         assert_ne!(replayed(&file, "--correct").0, Some(10), "{name}");
     }
+}
+
+#[test]
+fn a_saved_run_is_shown_as_it_was_saved_if_this_build_takes_other_steps() {
+    let (_, file) = save("other-steps", "decisions --variant read-before-check");
+    let text = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(&file, text.replace("the server starts", "an earlier build's step")).unwrap();
+    let [trace, last] = explored(&file);
+    assert!(trace["steps"][1]["action"].as_str().unwrap().starts_with("an earlier build's step"), "{trace}");
+    assert!(last["state"].as_str().unwrap().contains("these are the steps of the file"), "{last}");
+}
+
+#[test]
+fn a_failure_of_patience_names_its_messages_and_says_whether_it_ends() {
+    let said =
+        crate::command::printed(&["decisions", "--variant", "syncs-unknown"], model::exit::Exit::Violated);
+    assert!(said.contains(" × Prepare(") && said.contains("This is a livelock: "), "{said}");
 }
 
 #[test]

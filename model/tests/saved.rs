@@ -98,7 +98,7 @@ fn a_run_says_why_it_breaks_its_property() {
     assert_eq!(
         why("grant-forgotten"),
         "server 0 holds the lease of view 1.0 for 4 more units by its own clock, \
-         and server 1 believes in the lease of view 2.1 for 4 more units by its own clock"
+         and server 1 holds the lease of view 2.1 for 4 more units by its own clock"
     );
     assert_eq!(
         why("accept-before-durable"),
@@ -122,7 +122,11 @@ fn every_property_has_words_of_its_own_for_why_it_falls() {
         let mut variants = variants::catalog().filter(|variant| variant.falls == Some(property.name));
         let variant = variants.next().unwrap_or_else(|| panic!("no variant breaks '{}'", property.name));
         let why = counterexample(variant.name).why;
-        assert!(!why.is_empty() && !why.contains("does not hold after"), "{}: {why}", variant.name);
+        assert!(
+            !why.is_empty() && !why.contains("is violated after the last step"),
+            "{}: {why}",
+            variant.name
+        );
     }
 }
 
@@ -155,8 +159,8 @@ fn damage_is_told_and_never_a_panic() {
         ("\"servers\":4", "\"servers\":-1"),
         ("\"updates\":2", "\"updates\":17"),
         ("\"views_each\":1", "\"views_each\":0"),
-        ("\"quorums\":null", "\"quorums\":[1,1]"),
-        ("\"lease\":null", "\"lease\":{\"lease_term\":4,\"grant_term\":6,\"slow\":0,\"fast\":3}"),
+        ("\"quorums\":null", "\"quorums\":[0,1]"),
+        ("\"lease\":null", "\"lease\":{\"lease_term\":4,\"grant_term\":6,\"slow\":0,\"fast\":0}"),
         ("\"elect\"", "\"explode\""),
         ("\"why\"", "\"wherefore\""),
     ];

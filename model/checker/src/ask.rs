@@ -1,4 +1,4 @@
-//! Your own questions about a scope, each answered with a run. `model/examples/ask.rs` is a whole program.
+//! Your own invariants of states, steps and messages, each checked in a scope and answered with a trace. `model/examples/ask.rs` is a whole program.
 //!
 //! ```
 //! # use model_checker as model;
@@ -17,11 +17,13 @@ use std::time::{Duration, Instant};
 
 use crate::scope::Scope;
 use crate::search::{self, Counterexample, Engine, Method, Progress, Request};
-use crate::state::{self, Ghost, NodeRef};
+use crate::state::{self, Ghost, MessageRef, Node, NodeRef};
+use crate::step::Input;
+use crate::system::probes::Witness;
 use crate::system::question::Question;
 use crate::variants::Variant;
 
-/// What a question sees of a state. The network is left out: the searches merge states that differ only in it.
+/// What a question sees of a state. [`Ask::always_with_messages`] adds the network.
 #[derive(Clone, Copy)]
 pub struct State<'a>(&'a state::State);
 
@@ -37,6 +39,32 @@ impl<'a> State<'a> {
     }
 }
 
+/// One input to one server's handlers, and its result. The passing of time is no step.
+#[derive(Clone, Copy)]
+pub struct Step<'a>(&'a Witness<'a>);
+
+impl<'a> Step<'a> {
+    /// The server that acts, before the step.
+    pub fn before(self) -> &'a Node {
+        &self.0.before.nodes[usize::from(self.0.server.0)]
+    }
+
+    /// That server after the step.
+    pub fn after(self) -> &'a Node {
+        &self.0.local.node
+    }
+
+    /// What the server gets: a message, a timeout, a request or a fault.
+    pub fn input(self) -> Input {
+        self.0.input
+    }
+
+    /// The messages that leave the server.
+    pub fn sent(self) -> &'a [MessageRef] {
+        &self.0.local.sent
+    }
+}
+
 /// Asks questions about one scope. Each has a search of its own, which checks no other property.
 #[derive(Clone, Debug)]
 pub struct Ask {
@@ -49,7 +77,7 @@ pub struct Ask {
 #[non_exhaustive]
 pub struct Answer {
     pub holds: bool,
-    /// The run that refutes an `always`, or shows a `sometimes`.
+    /// The counterexample, or the example of a `sometimes`.
     pub run: Option<Counterexample>,
 }
 
@@ -95,8 +123,45 @@ impl Ask {
         name: &'static str,
         holds: impl Fn(State<'_>) -> bool + Send + Sync + 'static,
     ) -> Result<Answer, Unanswered> {
-        let run = self.refute(name, Question::Always(Arc::new(move |state| holds(State(state)))))?;
+        let run = self.refute(name, Question::Always(Arc::new(move |_, state| holds(State(state)))))?;
         Ok(Answer { holds: run.is_none(), run })
+    }
+
+    /// Does this hold of every step within the bounds? A counterexample ends with the step that violates it.
+    ///
+    /// # Errors
+    /// As [`Self::always`].
+    pub fn every_step(
+        &self,
+        name: &'static str,
+        holds: impl Fn(Step<'_>) -> bool + Send + Sync + 'static,
+    ) -> Result<Answer, Unanswered> {
+        let run = self.keeping_messages().refute(name, Question::no_step(move |step| !holds(Step(step))))?;
+        Ok(Answer { holds: run.is_none(), run })
+    }
+
+    /// Does this hold of every reachable state and all messages that were sent on the way to it? Sets of states merge different
+    /// networks, so this search visits single states, and needs a small scope.
+    ///
+    /// # Errors
+    /// As [`Self::always`].
+    pub fn always_with_messages(
+        &self,
+        name: &'static str,
+        holds: impl Fn(State<'_>, &[MessageRef]) -> bool + Send + Sync + 'static,
+    ) -> Result<Answer, Unanswered> {
+        let engine = match self.engine {
+            Engine::Reduced | Engine::Plain => Engine::Plain,
+            Engine::StaterightSets | Engine::Stateright => Engine::Stateright,
+        };
+        let question = Question::Always(Arc::new(move |system, it| holds(State(it), &system.in_flight(it))));
+        let run = self.keeping_messages().engine(engine).refute(name, question)?;
+        Ok(Answer { holds: run.is_none(), run })
+    }
+
+    /// The same search, which also keeps the messages that can have no effect any more.
+    fn keeping_messages(&self) -> Self {
+        Self { scope: Scope { every_message: true, ..self.scope.clone() }, ..self.clone() }
     }
 
     /// Does this hold in some reachable state?

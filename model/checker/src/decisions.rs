@@ -13,7 +13,7 @@ mod switch;
 mod versions;
 mod world;
 
-pub use world::{Decision, Mistake, Run, Sample, SearchResult, Task};
+pub use world::{Decision, Mistake, Place, Run, RunStep, Sample, SearchResult, Task};
 
 /// All of the models.
 // A constant would have the searches compiled in the crate that uses it, which is not optimised.
@@ -28,3 +28,10 @@ pub static DECISIONS: [Decision; 9] = [
     patience::DECISION,
     switch::DECISION,
 ];
+
+impl Decision {
+    /// Whether its whole claim is one of progress.
+    pub fn is_of_progress(&self) -> bool {
+        self.name == patience::DECISION.name
+    }
+}

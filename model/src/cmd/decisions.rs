@@ -8,17 +8,18 @@ use std::sync::atomic::AtomicBool;
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use model::exit::{Exit, Failure};
-use model::internal::Recorded;
+use model::internal::{Recorded, SavedRun};
 use model::proof::prove::parallel;
 use model::search::Request;
 use model::search::engine::Limits;
-use model::tell::report::{again, grouped};
+use model::tell::report::grouped;
 use model::variants::Variant;
-use model_checker::internal::{DECISIONS, Decision, Mistake, Run, SearchResult, Task};
+use model_checker::internal::{DECISIONS, Decision, Mistake, SearchResult, Task};
 use serde_json::{Value, json};
 
+use super::print;
 use super::save::Place;
-use super::{print, program};
+use super::violation::Violation;
 
 /// The command line of `model decisions`.
 #[derive(Args)]
@@ -30,7 +31,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "MODEL", value_delimiter = ',', conflicts_with = "variant")]
     #[arg(value_parser = PossibleValuesParser::new(DECISIONS.map(|it| it.name)))]
     only: Vec<String>,
-    /// Draw other samples than `check` does, which has the seed 0
+    /// The seed of the sampled models; `check` uses 0
     #[arg(long, value_name = "N", default_value_t = 0)]
     seed: u64,
     /// Save counterexamples to this directory, or this file if it ends in .json
@@ -53,7 +54,7 @@ fn names() -> impl Iterator<Item = PossibleValue> {
 }
 
 fn explore_with(decision: Decision, mistake: Mistake, seed: u64) -> SearchResult {
-    (decision.explore)(Task { mistake: Some(mistake), seed, ..Task::default() })
+    (decision.explore)(Task { mistake: Some(mistake), seed, ..Recorded::task() })
 }
 
 /// The searches of some models.
@@ -61,28 +62,43 @@ fn explore_with(decision: Decision, mistake: Mistake, seed: u64) -> SearchResult
 pub(super) struct Verdicts {
     results: Vec<(Decision, SearchResult)>,
     variant: Option<&'static str>,
-    /// The saved counterexamples, by the names of their models.
-    files: BTreeMap<&'static str, PathBuf>,
+    /// The file and the report of each counterexample, by the name of its model.
+    reports: BTreeMap<&'static str, (Option<PathBuf>, String)>,
 }
 
 impl Verdicts {
     /// Explores models without a mistake, within the limits of a request.
-    pub(super) fn explore(models: &[Decision], request: &Request, seed: u64, stop: &AtomicBool) -> Self {
+    pub(super) fn explore(models: &[Decision], request: &Request, task: Task<'_>, stop: &AtomicBool) -> Self {
         let threads = request.threads.clamp(1, models.len());
         let memory_bytes = request.memory_bytes.map(|bytes| bytes / threads);
         let limits = Limits { threads: 1, memory_bytes, deadline: request.deadline, stop, until_broken: 0 };
-        let task = Task { limits: Some(&limits), seed, ..Task::default() };
+        let task = Task { limits: Some(&limits), ..task };
         Self { results: parallel(models, threads, |&it| (it, (it.explore)(task))), ..Self::default() }
     }
 
-    /// Saves the counterexamples.
-    pub(super) fn saved(mut self, place: Option<&Place>) -> Self {
-        for (decision, result) in self.results.iter().filter(|(_, it)| it.run.is_some()) {
+    /// The counterexamples, each with the name of its model.
+    pub(super) fn violations(&self) -> impl Iterator<Item = (&'static str, Violation)> {
+        self.results.iter().filter_map(|(decision, result)| {
+            let (Decision { name, handler, claim, .. }, run) = (decision, result.run.as_ref()?);
             let recorded = Recorded::of_decision(decision, self.variant, result);
-            self.files
-                .extend(place.and_then(|place| place.record(&recorded)).map(|file| (decision.name, file)));
-        }
-        self
+            let violation = Violation {
+                claim: format!("the claim of the model '{name}'"),
+                is_stuck: run.is_stuck,
+                steps: None,
+                has_replicas: result.sampled > 0,
+                text: format!(
+                    "The model '{name}' of spec/src/{handler} violates its claim:\n{claim}.\n\n{}",
+                    recorded.story()
+                ),
+                trace: SavedRun::Recorded(recorded.into()),
+            };
+            Some((*name, violation))
+        })
+    }
+
+    /// Saves the counterexamples, if there is a place for them.
+    pub(super) fn saved(self, place: Option<&Place>) -> Self {
+        Self { reports: self.violations().map(|(name, it)| (name, it.report(place))).collect(), ..self }
     }
 
     pub(super) fn exit(&self) -> Exit {
@@ -101,7 +117,7 @@ impl Verdicts {
     pub(super) fn summary(&self) -> String {
         let exhausted = || self.results.iter().filter(|(_, it)| it.sampled == 0);
         format!(
-            "Data:       {} small models of how servers apply, read and salvage their data\n            \
+            "Data:       {} small models of how servers apply, read and recover their data\n            \
              hold in all of their {} states, by stateright's checker.\n",
             exhausted().count(),
             grouped(exhausted().map(|(_, it)| it.states).sum()),
@@ -120,26 +136,14 @@ impl Verdicts {
     /// What has gone wrong, step by step.
     pub(super) fn failures(&self) -> String {
         let mut text = String::new();
-        for (Decision { name, handler, claim, .. }, SearchResult { run, unreached, incomplete, .. }) in
-            &self.results
-        {
+        for (Decision { name, .. }, SearchResult { unreached, incomplete, .. }) in &self.results {
             incomplete.iter().for_each(|why| {
                 _ = writeln!(text, "INCOMPLETE: the model '{name}' was stopped, because {why}.");
             });
             unreached
                 .iter()
                 .for_each(|probe| _ = writeln!(text, "The model '{name}' never reaches this: {probe}."));
-            let Some(Run { setting, steps, fault, .. }) = run else { continue };
-            let _ = writeln!(
-                text,
-                "The model '{name}' of spec/src/{handler} violates its claim:\n{claim}.\n\n{setting}\n"
-            );
-            (1..).zip(steps).for_each(|(number, step)| _ = writeln!(text, "{number:>3}. {step}"));
-            let _ = writeln!(
-                text,
-                "\nWhy: {fault}.\n{}",
-                self.files.get(name).map_or_else(String::new, |file| again(&program(), file))
-            );
+            text.extend(self.reports.get(name).map(|(_, report)| format!("{report}\n")));
         }
         text
     }
@@ -150,7 +154,10 @@ impl Verdicts {
             SearchResult { states, sampled, run, unreached, incomplete, .. },
         ): &(Decision, SearchResult)| {
             let run =
-                run.as_ref().map(|it| json!({"setting": it.setting, "steps": it.steps, "why": it.fault, "file": self.files.get(name)}));
+                run.as_ref().map(|it| {
+                let (steps, file) = (it.steps.iter().map(|step| &step.words), self.reports.get(name).map(|it| &it.0));
+                json!({"setting": it.setting, "steps": steps.collect::<Vec<_>>(), "why": it.fault, "file": file})
+            });
             json!({"name": name, "claim": claim, "states": states, "sampled_runs": sampled, "counterexample": run, "unreached": unreached, "incomplete": incomplete})
         };
         self.results.iter().map(of).collect()
@@ -188,10 +195,19 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         .filter(|it| is_whole || arguments.only.iter().any(|name| name == it.name))
         .collect();
     let request = Request::new(Vec::new(), Variant::Correct, cores);
-    let verdicts = Verdicts::explore(&models, &request, seed, &AtomicBool::new(false)).saved(Some(&place));
+    let verdicts =
+        Verdicts::explore(&models, &request, Task { seed, ..Recorded::task() }, &AtomicBool::new(false))
+            .saved(Some(&place));
     let tried: Vec<_> = variants()
         .filter(|_| is_whole)
-        .map(|(of, it)| (it, explore_with(of, it, seed).run.map(|run| run.steps.len())))
+        .map(|(of, it)| {
+            (
+                it,
+                (of.explore)(Task { mistake: Some(it), seed, ..Task::default() })
+                    .run
+                    .map(|run| run.steps.len()),
+            )
+        })
         .collect();
     let exit = match verdicts.exit() {
         Exit::Done if tried.iter().any(|(_, steps)| steps.is_none()) => Exit::Survived,
@@ -216,14 +232,13 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     }
     let _ = write!(text, "\n{}", verdicts.failures());
     if is_whole {
-        text +=
-            "With one mistake, and the steps of its counterexample (the shortest, unless it is sampled):\n";
+        text += "With one injected bug, and the length of its counterexample (a shortest one, unless the model is sampled):\n";
     }
     for (Mistake { name, instead }, steps) in tried {
         let _ = writeln!(
             text,
             "  {name:25} {:>2}   {instead}",
-            steps.map_or("SURVIVES".into(), |it| it.to_string())
+            steps.map_or("NOT FOUND".into(), |it| it.to_string())
         );
     }
     print(&text)?;

@@ -5,29 +5,30 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use model::exit::{Exit, Failure};
-use model::internal::{Explorer, Recorded, SavedRun, Source};
+use model::internal::{Explorer, Recorded, SavedRun, Source, export_recorded};
 use model::scope::Scope;
 use model::system::properties::PROPERTIES;
 use model::tell::explore::server::{Pages, World};
-use model::tell::explore::{self, Error};
+use model::tell::explore::{self, DEFAULT_SCOPE, Error};
+use model::tell::report::grouped;
 use model::tell::saved::Saved;
 use model_checker::internal::is_skipped;
 
 use super::skip::Skipped;
-use super::{Rules, print, reductions, scope_named};
+use super::{Rules, print, program, reductions, scope_named};
 
 /// The command line of `model explore`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// The scope (default: the variant's own, or `agreement`)
+    /// The scope, by its name or as a .toml file (default: the variant's own, or paxos-lease-cut)
     scope: Option<String>,
-    /// Replace one rule, and open the page at the counterexample
+    /// Inject this known bug, and open its counterexample
     #[arg(long, value_name = "NAME")]
     variant: Option<String>,
-    /// Open the page at a counterexample that `check` or `simulate` saved
+    /// Open a trace that `check`, `simulate` or `decisions` has saved
     #[arg(long, value_name = "FILE", conflicts_with_all = ["scope", "variant", "no_reductions"])]
     path: Option<PathBuf>,
-    /// Judge by all properties but these, such as refinement; a saved run also keeps those that its check skipped
+    /// Do not check these properties, such as refinement; a saved trace also skips those that its check skipped
     #[arg(long, value_name = "PROPERTY", value_delimiter = ',')]
     skip: Vec<String>,
     /// Write a self-contained page that works offline
@@ -63,6 +64,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     print(&format!(
         "stateright's Explorer:  http://{address}{explorer}\nLeasehold's own page:   http://{address}{own}\n"
     ))?;
+    if arguments.scope.is_none() && arguments.variant.is_none() && arguments.path.is_none() {
+        eprintln!(
+            "This is the scope {DEFAULT_SCOPE}, with leases and values. `{0} explore SCOPE` opens another, and `{0} check --list` names them.",
+            program()
+        );
+    }
     eprintln!("Open a link in a browser; Ctrl-C ends the server.");
     leave_foreign_files()?;
     pages.serve(listener).map_err(failure)?;
@@ -71,18 +78,18 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
 
 /// Serves a run that has no scope.
 fn recorded(mut run: Recorded, arguments: &Arguments) -> Result<Exit, Failure> {
-    if arguments.export.is_some() {
-        return Err(Failure::new(
-            Exit::Usage,
-            "this run has no scope whose states a page could hold; leave out --export",
-        ));
-    }
     let more = Skipped::named(&[], &arguments.skip)?;
-    if let Source::Replicas { skipped, .. } = &mut run.source {
-        skipped.extend(more.names().map(String::from));
+    let run = match &mut run.source {
+        Source::Replicas { skipped, .. } if !arguments.skip.is_empty() => {
+            skipped.extend(more.names().map(String::from));
+            Recorded::take(&run.source, run.variant.as_deref())
+        }
+        _ => run.reopened(),
+    };
+    let run = run.map_err(|what| Failure::new(Exit::Runtime, what))?;
+    if let Some(file) = &arguments.export {
+        return write_page(file, &export_recorded(&run));
     }
-    let run = Recorded::take(&run.source, run.variant.as_deref())
-        .map_err(|what| Failure::new(Exit::Runtime, what))?;
     let listener = explore::listen(arguments.address).map_err(failure)?;
     let address = listener.local_addr().unwrap_or(arguments.address);
     leave_foreign_files()?;
@@ -108,22 +115,24 @@ fn leave_foreign_files() -> Result<(), Failure> {
 
 fn export(world: &World, file: &Path) -> Result<Exit, Failure> {
     world.opened().map_err(failure)?;
-    eprintln!("Exploring every state of {} …", world.system.scope.name);
-    let page = world.export().map_err(|what| Failure::new(Exit::Usage, what))?;
-    std::fs::write(file, &page)
+    if world.exports_all_states() {
+        eprintln!("Exploring every state of {} …", world.system.scope.name);
+    }
+    write_page(file, &world.export().map_err(|what| Failure::new(Exit::Usage, what))?)
+}
+
+fn write_page(file: &Path, page: &str) -> Result<Exit, Failure> {
+    std::fs::write(file, page)
         .map_err(|error| Failure::new(Exit::Runtime, format!("{}: {error}", file.display())))?;
-    eprintln!(
-        "Wrote {} ({:.1} MB). Open it in a browser; it needs no network.",
-        file.display(),
-        page.len() as f64 / 1e6
-    );
+    let size = grouped(page.len().div_ceil(1000));
+    eprintln!("Wrote {} ({size} kB). Open it in a browser; it needs no network.", file.display());
     Ok(Exit::Done)
 }
 
 /// The scope and variant named on the command line.
 fn named(arguments: &Arguments) -> Result<World, Failure> {
     let rules = Rules::named(arguments.variant.as_deref())?;
-    let default = rules.0.map_or("agreement", |description| description.scope);
+    let default = rules.0.map_or(DEFAULT_SCOPE, |description| description.scope);
     let mut scope =
         rules.scope(&scope_named(arguments.scope.as_deref().unwrap_or(default))?, arguments.no_reductions);
     skip(&mut scope, arguments)?;
@@ -131,7 +140,7 @@ fn named(arguments: &Arguments) -> Result<World, Failure> {
         rules.0.and_then(|description| description.falls).filter(|falls| !is_skipped(&scope, falls))
     {
         eprintln!(
-            "Searching {} for a state that breaks '{}' …",
+            "Searching {} for a state that violates '{}' …",
             scope.name,
             model::internal::called(property)
         );

@@ -46,7 +46,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
             let verdict = match &fallen[..] {
                 [] => "every property holds".into(),
                 fallen => format!(
-                    "FAILS: {}",
+                    "VIOLATED: {}",
                     fallen.iter().map(|(property, _)| *property).collect::<Vec<_>>().join("; ")
                 ),
             };
@@ -55,8 +55,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         }
         text.push_str("\nWith one rule left out, and the length of the shortest counterexample:\n");
         for (told, run) in &variants {
-            let so = run.as_ref().map_or("SURVIVES".into(), |run| format!("{} steps", run.len()));
-            let _ = writeln!(text, "  {:20} {so:>8}   {}", told.name, told.instead);
+            let so = run.as_ref().map_or("NOT FOUND".into(), |run| format!("{} steps", run.len()));
+            let _ = writeln!(text, "  {:20} {so:>9}   {}", told.name, told.instead);
         }
         print(&text)?;
     }

@@ -8,6 +8,8 @@ use std::path::Path;
 
 use model::exit::{Exit, Failure};
 use model::scope::{SHORT_CLOCKS, Scope};
+use model::system::properties::{REFINEMENT, place};
+use model_checker::internal::skip_properties;
 use serde_json::{Map, Value, json};
 use toml::de::DeTable;
 
@@ -60,10 +62,14 @@ fn parse(text: &str) -> Result<Scope, String> {
     toml::from_str::<Scope>(&plain).map_err(|error| error.to_string())?;
     let limits = given.get("limits").and_then(Value::as_object).into_iter().flat_map(Map::keys);
     let keys: Vec<_> = given.keys().cloned().chain(limits.map(|key| format!("limits.{key}"))).collect();
-    let scope = overridden(&base, given).and_then(|scope| {
+    let scope = overridden(&base, given).and_then(|mut scope| {
         vacuity::check_first(&scope)?;
         scope.validate()?;
         vacuity::check(&scope, |key| keys.iter().any(|given| given == key))?;
+        if scope.unsafe_setting().is_some() {
+            // Refinement would fail before the violation that shows why the setting is unsafe.
+            skip_properties(&mut scope, place(REFINEMENT).map_or(0, |at| 1 << at));
+        }
         Ok(scope)
     });
     scope.map_err(|what| at_its_line(text, &what))

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use model::exit::Failure;
 use model::search::Progress;
+use model::tell::report::grouped;
 
 /// Lets Ctrl-C stop the exploration.
 pub(crate) fn stop_on_interrupt(progress: &Arc<Progress>) -> Result<(), Failure> {
@@ -69,4 +70,11 @@ pub(crate) fn running(names: &[&str], progress: &Progress) -> String {
     let begun = |at: &usize| progress.searches[*at].transitions.load(Ordering::Relaxed) > 0;
     let done = |at: &usize| progress.done[*at].load(Ordering::Relaxed);
     (0..names.len()).filter(|at| begun(at) && !done(at)).map(|at| names[at]).collect::<Vec<_>>().join(", ")
+}
+
+/// How many states a search has visited, and how fast. Any edit of the handlers changes their total, so no share is given.
+pub(crate) fn rate(visited: usize, what: &str, elapsed: Duration) -> String {
+    let each_second =
+        (visited as u128 * 1_000).checked_div(elapsed.as_millis()).and_then(|it| it.try_into().ok());
+    format!("{} {what}, {} a second", grouped(visited), grouped(each_second.unwrap_or(0)))
 }

@@ -1,5 +1,6 @@
 //! `model replay`: a saved counterexample, step by step, and whether it still fails.
 
+use std::collections::HashMap;
 use std::fmt::Write;
 use std::io::{BufRead, IsTerminal};
 use std::path::PathBuf;
@@ -37,7 +38,7 @@ Exit codes:
 #[derive(Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// A run that `check` or `simulate` saved
+    /// A trace that `check`, `simulate` or `decisions` has saved
     file: PathBuf,
     /// Wait for Enter after each step, on a terminal
     #[arg(long, conflicts_with_all = ["json", "svg"])]
@@ -92,17 +93,19 @@ fn replay_file(arguments: &Arguments) -> Result<Exit, Failure> {
 
 /// Takes a run again that has no scope.
 fn replay_recorded(arguments: &Arguments, saved: Recorded) -> Result<Exit, Failure> {
-    if arguments.svg || arguments.itf {
+    if arguments.itf {
         return Err(Failure::new(
             Exit::Usage,
-            "only a run within a scope has a diagram and states as data; leave out --svg and --itf",
+            "only a trace within a scope has states as data; leave out --itf",
         ));
     }
     let variant = arguments.variant.clone().or(saved.variant).filter(|_| !arguments.correct);
     let run = Recorded::take(&saved.source, variant.as_deref())
         .map_err(|what| Failure::new(Exit::Usage, format!("cannot replay: {what}")))?;
     let exit = exit_of(run.why.is_some(), run.refused.is_some());
-    if arguments.json {
+    if arguments.svg {
+        return print(&run.svg()).map(|()| exit);
+    } else if arguments.json {
         let json = json!({
             "schema": 1,
             "command": "replay",
@@ -124,9 +127,10 @@ fn replay_recorded(arguments: &Arguments, saved: Recorded) -> Result<Exit, Failu
         run.setting
     ))?;
     let mut waiting = arguments.step && std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
+    let mut known = HashMap::new();
     for (number, step) in (1..).zip(&run.steps) {
-        let state =
-            step.state.as_ref().map_or_else(String::new, |(name, value)| format!("     | {name}: {value}\n"));
+        let changed = step.state.iter().filter(|(name, is)| known.insert(name, is) != Some(is));
+        let state: String = changed.map(|(name, is)| format!("     | {name}: {is}\n")).collect();
         print(&format!("\n{number:>3}. {}\n{state}", step.words.join("\n       ")))?;
         waiting = waiting && enter();
     }
@@ -242,7 +246,7 @@ fn conclusion(system: &System, saved: &Saved, replayed: &Replay) -> String {
     };
     if let Some((step, property, reason)) = violation(system, saved, replayed) {
         let is_ahead = place(property).is_some_and(|at| system.holds(at, &replayed.run[step].0));
-        let how = if is_ahead { "is violated in a run that goes on" } else { "does not hold" };
+        let how = if is_ahead { "is violated by a trace that goes on" } else { "is violated" };
         let when = match (step, is_ahead) {
             (0, true) => "from the initial state".into(),
             (0, false) => "in the initial state".into(),
@@ -260,9 +264,9 @@ fn conclusion(system: &System, saved: &Saved, replayed: &Replay) -> String {
             || refused.to_string(),
             |rule| format!("step {} is not possible: {}.\n{rule}", refused.step, refused.action),
         );
-        return format!("The run is impossible under these rules: {why}\n{subject} holds up to there.");
+        return format!("The trace is impossible under these rules: {why}\n{subject} holds up to there.");
     }
-    format!("{subject} holds{now} in every state of this run.")
+    format!("{subject} holds{now} in every state of this trace.")
 }
 
 fn as_json(system: &System, saved: &Saved, replayed: &Replay) -> Value {

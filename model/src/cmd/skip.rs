@@ -4,13 +4,13 @@ use model::exit::Failure;
 use model::internal::called;
 use model::scope::Scope;
 use model::system::probes::PROBES;
-use model::system::properties::PROPERTIES;
+use model::system::properties::{PROPERTIES, RECOVERABILITY};
 use model_checker::internal::skip_properties;
 
 use super::names::{LIST, unknown};
 
 /// The properties and probes that are left out.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Skipped {
     /// As bits.
     properties: u64,
@@ -37,6 +37,15 @@ impl Skipped {
             }
         }
         Ok(skipped)
+    }
+
+    /// The same, and progress.
+    pub(crate) fn and_progress(&self) -> Self {
+        Self { properties: self.properties | bit(RECOVERABILITY).unwrap_or(0), ..self.clone() }
+    }
+
+    pub(crate) fn has(&self, name: &str) -> bool {
+        self.names().any(|skipped| skipped == name)
     }
 
     /// The scope without the checks of these properties and probes.

@@ -90,7 +90,7 @@ pub const VARIANTS: [(Variant, Told); 9] = [
     ),
 ];
 
-const TOLD: &str = "a group tells of a key what was decided last";
+const TOLD: &str = "a group reports the latest decision for each key";
 const ONE_OWNER: &str = "one group at most changes a key";
 const ONCE: &str = "a change is made once";
 const GOES_ON: &str = "whoever has gone, all can be ended, and one group has each key";

@@ -272,7 +272,7 @@ impl<'a> Page<'a> {
         let next = matches!(obligation.goal, Goal::Keeps(..));
         let when = if next { ", after the action" } else { "" };
         self.text.push('\n');
-        self.comment(&format!("goal {}{when}, is broken: {}", goal.name, goal.doc));
+        self.comment(&format!("goal {}{when}, is violated: {}", goal.name, goal.doc));
         let (mut names, mut body) = (Vec::new(), &goal.term);
         while let Node::Quantified(Quantifier::All, variables, inner) = &body.node {
             for variable in variables {

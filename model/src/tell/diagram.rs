@@ -1,23 +1,24 @@
-//! A path as a sequence diagram in SVG: servers as lifelines, messages as arrows, crashes, disk writes, chosen values and clock ticks
+//! A trace as a sequence diagram in SVG: servers as lifelines, messages as arrows, crashes, disk writes, chosen values and clock ticks
 //! as marks, a lease as a bar on its holder's lifeline, and each grant that it rests on as a hatched one. It paints its own background,
 //! because the Explorer's page is dark.
 
+pub(crate) mod chart;
 mod lasso;
 
-use std::collections::HashMap;
 use std::fmt::Write;
 
-use spec::{Effect, ServerId, Slot};
+use model_checker::internal::Place;
+use serde::Serialize;
+use spec::{ServerId, ServerSet};
 
-use crate::state::Choice;
-use crate::step::Input;
+use crate::system::System;
 use crate::system::properties::{RECOVERABILITY, REFINEMENT};
-use crate::system::{Action, System};
-use crate::tell::act::Act;
 use crate::tell::html::escaped;
-use crate::tell::standing::granted;
+use crate::tell::violations;
 use crate::tell::why::Steps;
-use crate::tell::{changes, violations, words};
+use chart::{Chart, Chosen, Leases, Row};
+
+const TITLE: &str = "A trace, as a sequence diagram";
 
 const LANE_WIDTH_MAX: usize = 300;
 /// The width of all lanes together. More than three servers get narrower lanes, so that the picture fits a window.
@@ -47,67 +48,41 @@ const DISK: Colour = Colour { class: "disk", shade: "#7a4fc4" };
 const CHOSEN: Colour = Colour { class: "chosen", shade: "#1d4fbf" };
 const TIME: Colour = Colour { class: "time", shade: "#8f6108" };
 
+/// A diagram, and where its steps are.
+#[derive(Serialize)]
+pub(crate) struct Picture {
+    pub(crate) svg: String,
+    /// The height at which each step is drawn, after that of the initial state.
+    rows: Vec<usize>,
+}
+
 /// Draws a path as a standalone picture.
 pub fn svg(system: &System, path: &Steps) -> String {
-    titled(system, path, "run", "A run, as a sequence diagram")
+    picture(system, path).svg
 }
 
 /// Draws a path for a page with several diagrams: `id` distinguishes them, and `title` is for screen readers.
 pub fn titled(system: &System, path: &Steps, id: &str, title: &str) -> String {
-    let mut drawing = Drawing::new(id, system.servers().collect(), path.len());
-    let mut sent_in = HashMap::new();
-    for (row, pair) in path.windows(2).enumerate() {
-        let ((before, Some(action)), row) = (&pair[0], row + 1) else { break };
-        drawing.label(10, drawing.y(row), FAINT, &row.to_string());
-        let mut losses = words::step(system, before, *action, &pair[1].0);
-        losses.retain(|line| changes::is_loss(line));
-        match *action {
-            Action::Tick(_) => drawing.tick(row, &[vec![words::action(*action)], losses].concat().join("; ")),
-            Action::At(server, input) => {
-                let local = system.local(before, server, input);
-                match input {
-                    Input::Deliver(message) => {
-                        let sent = sent_in.get(&(message.0.index)).copied().unwrap_or(row);
-                        drawing.arrow((message.from, sent), (server, row), &words::envelope(&message));
-                    }
-                    Input::Crash(_) | Input::Wipe | Input::Damage(_) => {
-                        drawing.crash(server, row, &words::at_server(&Act::from(*action)));
-                        if !losses.is_empty() {
-                            let lost =
-                                losses.join("; ").replace(&format!("server {server} forgets"), "forgets");
-                            drawing.label(drawing.x(server) + 14, drawing.y(row) + 13, CRASH, &lost);
-                        }
-                    }
-                    _ => drawing.event(server, row, &words::at_server_in(&system.scope, &Act::from(*action))),
-                }
-                if writes(input, &local.effects) {
-                    drawing.disk(server, row);
-                }
-                for (&slot, &value) in &pair[1].0.ghost.chosen {
-                    drawing.chosen((server, row), (slot, value), before.ghost.chosen.get(&slot).copied());
-                }
-                for message in &local.sent {
-                    sent_in.entry(message.0.index).or_insert(row);
-                }
-            }
-        }
-    }
-    drawing.bars(path);
-    let broken = broken(system, path);
-    if let Some((last, _)) = path.last()
-        && broken.iter().any(|&name| name == RECOVERABILITY || violations::is_ahead(system, name, last))
-        && let Some(lasso) = system.lasso(last)
-    {
-        drawing.lasso(system, &last.ghost, &lasso);
-    }
-    if !broken.is_empty() {
-        let words = format!(
-            "broken here: {}",
-            broken.into_iter().map(violations::called).collect::<Vec<_>>().join(", ")
-        );
-        drawing.label(LEFT_MARGIN + 14, drawing.y(drawing.rows) + 16, CRASH, &words);
-    }
-    drawing.finish(title, &described(system, path))
+    draw(&Chart::of(system, path), (id, title), |drawing| drawing.verdict(system, path)).svg
+}
+
+pub(crate) fn picture(system: &System, path: &Steps) -> Picture {
+    draw(&Chart::of(system, path), ("run", TITLE), |drawing| drawing.verdict(system, path))
+}
+
+/// Draws a trace that has no scope. Its last step may violate a property.
+pub(crate) fn of_chart(chart: &Chart, violated: Option<&str>) -> Picture {
+    draw(chart, ("run", TITLE), |drawing| violated.into_iter().for_each(|it| drawing.violated(it)))
+}
+
+/// Draws every step, and then lets `end` draw what is wrong after the last one.
+fn draw(chart: &Chart, (id, title): (&str, &str), end: impl FnOnce(&mut Drawing)) -> Picture {
+    let mut drawing = Drawing::new(id, chart.lanes.clone(), chart.rows.len() + 1);
+    (1..).zip(&chart.rows).for_each(|(number, row)| drawing.step(number, row));
+    drawing.bars(&[chart.first].into_iter().chain(chart.rows.iter().map(|it| it.leases)).collect::<Vec<_>>());
+    let rows = (0..=chart.rows.len()).map(|row| drawing.y(row)).collect();
+    end(&mut drawing);
+    Picture { svg: drawing.finish(title, &chart.description), rows }
 }
 
 /// The properties that the last state breaks. Refinement is omitted if others are broken too, and after harm so is whatever would follow.
@@ -123,21 +98,18 @@ fn broken(system: &System, path: &Steps) -> Vec<&'static str> {
     names
 }
 
-/// A path's actions, for screen readers.
-fn described(system: &System, path: &Steps) -> String {
-    let actions =
-        path.iter().filter_map(|(_, action)| Some(words::act_in(&system.scope, &Act::from((*action)?))));
-    actions.enumerate().map(|(row, action)| format!("{}. {action}. ", row + 1)).collect()
-}
-
-/// Whether a step writes to the disk.
-fn writes(input: Input, effects: &[Effect<crate::scope::Value>]) -> bool {
-    input == Input::Flush || effects.iter().any(|effect| matches!(effect, Effect::Persist(_)))
+/// A mark that the legend explains.
+#[derive(Clone, Copy, PartialEq)]
+enum Legend {
+    Lease,
+    Grant,
+    Disk,
+    Crash,
 }
 
 struct Drawing {
     id: String,
-    servers: Vec<ServerId>,
+    lanes: Vec<String>,
     rows: usize,
     /// Lines and marks, below the labels.
     marks: String,
@@ -148,15 +120,17 @@ struct Drawing {
     chosen: Vec<usize>,
     /// The top and the bottom of a cycle.
     cycle: Option<(usize, usize)>,
+    /// The marks that the legend must explain.
+    marks_used: Vec<Legend>,
 }
 
 impl Drawing {
-    fn new(id: &str, servers: Vec<ServerId>, rows: usize) -> Self {
-        let lane_width = LANE_WIDTH_MAX.min(LANES_WIDTH_MAX / servers.len());
-        let width = LEFT_MARGIN + servers.len() * lane_width;
+    fn new(id: &str, lanes: Vec<String>, rows: usize) -> Self {
+        let lane_width = LANE_WIDTH_MAX.min(LANES_WIDTH_MAX / lanes.len().max(1));
+        let width = LEFT_MARGIN + lanes.len() * lane_width;
         Self {
             id: id.into(),
-            servers,
+            lanes,
             rows,
             marks: String::new(),
             labels: String::new(),
@@ -164,7 +138,52 @@ impl Drawing {
             width,
             chosen: Vec::new(),
             cycle: None,
+            marks_used: Vec::new(),
         }
+    }
+
+    fn servers(&self) -> impl Iterator<Item = ServerId> + use<> {
+        (0..).map(ServerId).take(self.lanes.len())
+    }
+
+    fn step(&mut self, number: usize, Row { place, label, sent_in, lost, writes, chosen, .. }: &Row) {
+        self.label(10, self.y(number), FAINT, &number.to_string());
+        let (Place::At(lane) | Place::Fault(lane) | Place::Arrow { to: lane, .. }) = *place else {
+            return self.tick(number, label);
+        };
+        let server = ServerId(lane);
+        match *place {
+            Place::Arrow { from, .. } => {
+                self.arrow((ServerId(from), sent_in.unwrap_or(number)), (server, number), label);
+            }
+            Place::Fault(_) => self.crash(server, number, label),
+            _ => self.event(server, number, label),
+        }
+        if !lost.is_empty() {
+            self.label(self.x(server) + 14, self.y(number) + 13, CRASH, lost);
+        }
+        if *writes {
+            self.disk(server, number);
+        }
+        chosen.iter().for_each(|&it| self.chosen((server, number), it));
+    }
+
+    /// What the last state of a path violates, and the cycle of a failure of progress.
+    fn verdict(&mut self, system: &System, path: &Steps) {
+        let broken = broken(system, path);
+        if let Some((last, _)) = path.last()
+            && broken.iter().any(|&name| name == RECOVERABILITY || violations::is_ahead(system, name, last))
+            && let Some(lasso) = system.lasso(last)
+        {
+            self.lasso(system, &last.ghost, &lasso);
+        }
+        if !broken.is_empty() {
+            self.violated(&broken.into_iter().map(violations::called).collect::<Vec<_>>().join(", "));
+        }
+    }
+
+    fn violated(&mut self, properties: &str) {
+        self.label(LEFT_MARGIN + 14, self.y(self.rows) + 16, CRASH, &format!("violated here: {properties}"));
     }
 
     fn x(&self, server: ServerId) -> usize {
@@ -216,17 +235,19 @@ impl Drawing {
     }
 
     /// Leases and grants, as bars on the lifelines, below the other marks.
-    fn bars(&mut self, path: &Steps) {
+    fn bars(&mut self, leases: &[Leases]) {
         let above = std::mem::take(&mut self.marks);
-        for server in self.servers.clone() {
-            let node = |row: usize| path[row].0.nodes[usize::from(server.0)];
-            for (first, end) in stretches(path.len(), |row| node(row).holder) {
-                let shape = self.bar(server, first, end);
-                self.filled(LEASE, &shape);
+        for server in self.servers() {
+            let among = |those: fn(&Leases) -> ServerSet| {
+                stretches(leases.len(), |row| those(&leases[row]).contains(server))
+            };
+            for (first, end) in among(|it| it.holders) {
+                self.marks_used.push(Legend::Lease);
+                self.filled(LEASE, &self.bar(server, first, end));
             }
-            for (first, end) in stretches(path.len(), |row| granted(&node(row)).is_some()) {
-                let shape = self.bar(server, first, end);
-                self.hatched(&shape);
+            for (first, end) in among(|it| it.grantors) {
+                self.marks_used.push(Legend::Grant);
+                self.hatched(&self.bar(server, first, end));
             }
         }
         self.marks += &above;
@@ -238,7 +259,7 @@ impl Drawing {
     }
 
     fn tick(&mut self, row: usize, words: &str) {
-        let (y, right) = (self.y(row), LEFT_MARGIN + self.servers.len() * self.lane_width);
+        let (y, right) = (self.y(row), LEFT_MARGIN + self.lanes.len() * self.lane_width);
         let line = format!("line x1='30' y1='{y}' x2='{right}' y2='{y}' stroke-dasharray='6 5'");
         self.drawn(TIME, "1", &line);
         self.label(LEFT_MARGIN + 20, y - 4, TIME, words);
@@ -252,17 +273,13 @@ impl Drawing {
 
     fn crash(&mut self, server: ServerId, row: usize, words: &str) {
         let (x, y) = (self.x(server), self.y(row));
+        self.marks_used.push(Legend::Crash);
         self.drawn(CRASH, "4", &format!("path d='M {} {} l 14 14 m 0 -14 l -14 14'", x - 7, y - 7));
         self.label(x + 14, y - 4, CRASH, words);
     }
 
     /// Marks the vote that chooses a value, unless that is the `former` one. The rows below move down, so they are drawn later.
-    fn chosen(
-        &mut self,
-        (server, row): (ServerId, usize),
-        (slot, value): (Slot, Choice),
-        former: Option<Choice>,
-    ) {
+    fn chosen(&mut self, (server, row): (ServerId, usize), (slot, value, former): Chosen) {
         let (colour, conflict) = match former {
             Some(former) if former == value => return,
             Some(former) => (CRASH, format!(", where {former:?} was chosen before")),
@@ -277,6 +294,7 @@ impl Drawing {
     /// A disk write: a small square beside the lifeline.
     fn disk(&mut self, server: ServerId, row: usize) {
         let (x, y) = (self.x(server) - 18, self.y(row) + 6);
+        self.marks_used.push(Legend::Disk);
         self.filled(DISK, &format!("rect x='{x}' y='{y}' width='9' height='9'"));
     }
 
@@ -289,40 +307,47 @@ impl Drawing {
         self.label(x2 + 14, y2 - 4 + below, INK, words);
     }
 
-    fn legend(&mut self) {
-        let hatched = "rect x='230' y='14' width='12' height='12'";
-        self.hatched(hatched);
-        self.label(248, 25, INK, "has granted it");
-        let entries = [
-            (LEASE, "holds the lease"),
-            (DISK, "writes to disk"),
-            (CRASH, "crash and restart"),
-            (TIME, "time passes"),
+    /// The legend and the names of the lanes. They are a group, which the Explorer keeps in view.
+    fn head(&mut self) -> String {
+        let below = (std::mem::take(&mut self.marks), std::mem::take(&mut self.labels));
+        let mut entries = vec![
+            (Legend::Lease, LEASE, "holds the lease"),
+            (Legend::Grant, LEASE, "has granted it"),
+            (Legend::Disk, DISK, "writes to disk"),
+            (Legend::Crash, CRASH, "crash or other fault"),
         ];
-        for (place, (colour, meaning)) in [0, 2, 3, 4].into_iter().zip(entries) {
-            let x = LEFT_MARGIN + place * 160;
-            self.filled(colour, &format!("rect x='{x}' y='14' width='12' height='12'"));
+        entries.retain(|(mark, ..)| self.marks_used.contains(mark));
+        for (x, (mark, colour, meaning)) in (LEFT_MARGIN..).step_by(160).zip(entries) {
+            let square = format!("rect x='{x}' y='14' width='12' height='12'");
+            if mark == Legend::Grant {
+                self.hatched(&square);
+            } else {
+                self.filled(colour, &square);
+            }
             self.label(x + 18, 25, INK, meaning);
         }
+        for (server, name) in self.servers().zip(self.lanes.clone()) {
+            self.label(self.x(server) - 28, TOP_MARGIN - 12, INK, &name);
+        }
+        let head = format!("<g class='head'>\n{}{}</g>\n", self.marks, self.labels);
+        (self.marks, self.labels) = below;
+        head
     }
 
-    fn lifelines(&mut self) -> String {
-        let mut lines = String::new();
-        for server in self.servers.clone() {
-            let (x, bottom, Colour { class, shade }) = (self.x(server), self.y(self.rows), FAINT);
-            lines += &format!(
+    fn lifelines(&self) -> String {
+        let (bottom, Colour { class, shade }) = (self.y(self.rows), FAINT);
+        let line = |x| {
+            format!(
                 "<line x1='{x}' y1='{TOP_MARGIN}' x2='{x}' y2='{bottom}' class='{class} line' \
                  style='stroke:{shade};stroke-width:1.2;opacity:0.6'/>\n"
-            );
-            self.label(x - 28, TOP_MARGIN - 12, INK, &format!("server {server}"));
-        }
-        lines
+            )
+        };
+        self.servers().map(|server| line(self.x(server))).collect()
     }
 
     fn finish(mut self, title: &str, description: &str) -> String {
-        self.legend();
+        let (head, lifelines) = (self.head(), self.lifelines());
         self.frame_cycle();
-        let lifelines = self.lifelines();
         let Self { id, marks, labels, width, .. } = &self;
         let (height, title, description) =
             (self.y(self.rows) + ROW_HEIGHT, escaped(title), escaped(description));
@@ -337,7 +362,7 @@ impl Drawing {
              <pattern id='{id}-hatch' width='5' height='5' patternUnits='userSpaceOnUse' patternTransform='rotate(45)'>\
              <line x1='0' y1='0' x2='0' y2='5' class='lease line' style='stroke:{};stroke-width:2.5'/></pattern></defs>\n\
              <rect width='{width}' height='{height}' rx='6' class='paper' style='fill:{};stroke:none'/>\n\
-             {lifelines}{marks}{labels}</svg>",
+             {head}{lifelines}{marks}{labels}</svg>",
             INK.shade, LEASE.shade, PAPER.shade
         )
     }

@@ -67,8 +67,8 @@ fn judged(system: &System, ghost: &Ghost) -> Ghost {
 fn server(node: &Node) -> Value {
     macro_rules! record {
         ($($field:ident)*) => {{
-            // The facts follow from the other fields.
-            let Node { $($field,)* facts: _ } = node;
+            // These two follow from the other fields.
+            let Node { $($field,)* timed: _, facts: _ } = node;
             json!({ $(stringify!($field): value::of($field)),* })
         }};
     }

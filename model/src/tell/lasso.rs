@@ -15,7 +15,8 @@ use crate::tell::words::{self, the_servers};
 const EVENTS_MAX: usize = 36;
 
 /// The heading of the events that lead to a violation of safety.
-pub(super) const UNBOUNDED: &str = "Pending writes complete, and the run goes on without the scope's bounds";
+pub(super) const UNBOUNDED: &str =
+    "Pending writes complete, and the trace goes on without the scope's bounds";
 
 /// A first line that says what goes wrong, and then each part under a heading. The lines of a part are indented.
 /// `harm` says what is wrong at the end of a run that violates safety. The steps of such a run go on from the `taken` ones.
@@ -26,7 +27,7 @@ pub(super) fn told(scope: &Scope, lasso: &Lasso, harm: Option<String>, taken: us
             |(number, it): (usize, &Happened)| format!("{number}. at time {}: {}", it.time, event(scope, it));
         let events = (taken + 1..).zip(&lasso.way_in).map(step).collect::<Vec<_>>().join("\n  ");
         return format!(
-            "if the run goes on as below, then {}{harm}.\n{UNBOUNDED}:\n  {events}",
+            "if the trace goes on as below, then {}{harm}.\n{UNBOUNDED}:\n  {events}",
             lasso.reason
         );
     }
@@ -49,7 +50,7 @@ pub(super) fn told(scope: &Scope, lasso: &Lasso, harm: Option<String>, taken: us
             lines.extend(entries.into_iter().map(|entry| format!("  {entry}")));
         }
     };
-    part(if lasso.cycle.is_some() { "The way in" } else { "The run" }, events(scope, &lasso.way_in));
+    part(if lasso.cycle.is_some() { "Before the cycle" } else { "The trace" }, events(scope, &lasso.way_in));
     match &lasso.cycle {
         Some(cycle) if cycle.events.is_empty() => part("The cycle", vec!["nothing happens any more".into()]),
         Some(cycle) => part(&heading(cycle), events(scope, &cycle.events)),
@@ -135,7 +136,7 @@ fn events(scope: &Scope, events: &[Happened]) -> Vec<String> {
 /// An event's input, without naming its server.
 pub(super) fn at_server(scope: &Scope, &Happened { server, input, .. }: &Happened) -> String {
     match input {
-        Input::Elect => "misses a leader".into(),
+        Input::Elect => "times out waiting for a leader".into(),
         Input::Submit(_) => "a new request arrives".into(),
         _ => words::at_server_in(scope, &crate::system::Action::At(server, input).into()),
     }
@@ -144,7 +145,7 @@ pub(super) fn at_server(scope: &Scope, &Happened { server, input, .. }: &Happene
 fn event(scope: &Scope, &Happened { server, input, local, .. }: &Happened) -> String {
     let does = match input {
         // In a schedule this is the timer, and the server asks before it stands.
-        Input::Elect => format!("server {server} misses a leader"),
+        Input::Elect => format!("server {server} times out waiting for a leader"),
         Input::Submit(_) => format!("a new request arrives at server {server}"),
         _ => words::act_in(scope, &crate::system::Action::At(server, input).into()),
     };

@@ -1,5 +1,6 @@
 //! Explains what a reader needs to follow a run: how the scope begins, and the notation of its messages.
 
+use model_checker::internal::is_skipped;
 use spec::{ServerId, Span, View};
 
 use crate::scope::Scope;
@@ -31,9 +32,20 @@ pub fn key(scope: &Scope, text: &str) -> Vec<String> {
     if (1..scope.servers).any(releases) {
         notes.push(RELEASE.into());
     }
-    let used = MESSAGES.iter().filter(|(mark, _)| text.contains(mark));
-    notes.extend(used.map(|(_, note)| (*note).into()));
+    notes.extend(used(MESSAGES, text));
     notes
+}
+
+/// The key of a trace that has no scope. It is empty if no replica takes a step.
+pub(super) fn of_replicas(text: &str) -> Vec<String> {
+    if !text.contains(". at ") {
+        return Vec::new();
+    }
+    [VIEWS.into()].into_iter().chain(used(SAMPLED, text)).chain(used(MESSAGES, text)).collect()
+}
+
+fn used(notes: &[(&str, &str)], text: &str) -> Vec<String> {
+    notes.iter().filter(|(mark, _)| text.contains(mark)).map(|(_, note)| (*note).into()).collect()
 }
 
 /// A system's scope as its runs start. Wrong handlers may have prevented the election that comes before them, and a variant may have
@@ -52,8 +64,12 @@ pub(crate) fn as_started(system: &System) -> Scope {
 
 /// Like [`key`], as a paragraph for the terminal.
 pub fn printed(scope: &Scope, text: &str) -> String {
-    let notes = key(scope, text).into_iter().map(|note| format!("  {note}\n"));
-    notes.fold("How to read the run:\n".into(), |all: String, note| all + &note)
+    as_paragraph(&key(scope, text))
+}
+
+pub(super) fn as_paragraph(notes: &[String]) -> String {
+    let heading = if notes.is_empty() { "" } else { "How to read the trace:\n" };
+    notes.iter().fold(heading.into(), |all: String, note| all + "  " + note + "\n")
 }
 
 /// What holds in every run of a scope and cannot be seen from its steps.
@@ -65,9 +81,12 @@ pub fn setting(scope: &Scope) -> Vec<String> {
 fn setting_of(scope: &Scope, occurs: impl Fn(&str) -> bool) -> Vec<String> {
     let mut notes = vec![VIEWS.to_string()];
     notes.extend(quorums(scope));
+    notes.extend(
+        scope.unsafe_setting().map(|why| format!("A real server refuses these settings, because {why}.")),
+    );
     notes.extend(set_up_slots(scope));
     if scope.begun {
-        notes.push("Server 0 is elected in view 1.0 before the run begins.".into());
+        notes.push("Server 0 is elected in view 1.0 before the trace begins.".into());
     }
     for (number, _) in scope.changes().filter(|(number, _)| occurs(&format!("change {number}"))) {
         notes.extend(
@@ -75,11 +94,9 @@ fn setting_of(scope: &Scope, occurs: impl Fn(&str) -> bool) -> Vec<String> {
         );
     }
     if scope.changes().next().is_some() && (0..10).any(|digit| occurs(&format!("/{digit}"))) {
-        notes.push(
-            "View 3/1.0 is view 1.0 of the epoch that began with the membership change in slot 3.".into(),
-        );
+        notes.push(EPOCHS.into());
     }
-    notes.extend(unchecked(scope));
+    notes.extend(unchecked(|property| is_skipped(scope, property)));
     notes
 }
 
@@ -92,19 +109,17 @@ fn quorums(scope: &Scope) -> Option<String> {
     })
 }
 
-/// Which properties are skipped, if any are. It names the shorter list.
-pub(super) fn unchecked(scope: &Scope) -> Option<String> {
-    let skipped = violations::skipped(scope);
-    let checked: Vec<_> =
-        PROPERTIES.iter().map(|property| property.name).filter(|name| !skipped.contains(name)).collect();
-    let [skipped, checked] =
-        [skipped, checked].map(|names| names.into_iter().map(violations::called).collect::<Vec<_>>());
-    match skipped.len() {
+/// Which properties are not checked, if there are any. It names the shorter list.
+pub(super) fn unchecked(is_left_out: impl Fn(&str) -> bool) -> Option<String> {
+    let (left_out, checked): (Vec<_>, Vec<_>) =
+        PROPERTIES.iter().map(|it| it.name).partition(|it| is_left_out(it));
+    let listed = |names: Vec<&str>| names.into_iter().map(violations::called).collect::<Vec<_>>().join(", ");
+    match left_out.len() {
         0 => None,
         count if count > checked.len() && !checked.is_empty() => {
-            Some(format!("The run is judged only by: {}.", checked.join(", ")))
+            Some(format!("Only these are checked: {}.", listed(checked)))
         }
-        _ => Some(format!("The run is not judged by: {}.", skipped.join(", "))),
+        _ => Some(format!("Not checked: {}.", listed(left_out))),
     }
 }
 
@@ -118,7 +133,7 @@ pub fn set_up_slots(scope: &Scope) -> Option<String> {
         _ => format!("Slots 1 to {last} opened the clients' sessions"),
     };
     Some(format!(
-        "{slots} before the run, so servers begin at 'committed {last}' and the first free slot is {}.",
+        "{slots} before the trace, so servers begin at 'committed {last}' and the first free slot is {}.",
         last + 1
     ))
 }
@@ -128,8 +143,22 @@ const VIEWS: &str =
 
 const RELEASE: &str = "Each server n > 0 starts as if it had once stood for view n.n, and releases that view if it restarts before standing.";
 
+const EPOCHS: &str = "View 3/1.0 is view 1.0 of the epoch that began with the membership change in slot 3.";
+
+/// Like [`MESSAGES`], for what only traces without a scope have.
+const SAMPLED: &[(&str, &str)] = &[
+    (". at ", "'at 120' is the time of a step, in the unit of the setting."),
+    ("applies ", "A letter stands for the value of a client's update. Letters repeat."),
+    ("change ", "'change 74' is a membership change; the number only tells it from others."),
+    ("/", EPOCHS),
+];
+
 /// The text that shows that a notation is used, and what it means.
 const MESSAGES: &[(&str, &str)] = &[
+    (
+        "open(",
+        "open(5) is the command with which a client opens a session; the number only tells it from others.",
+    ),
     (", committed ", "'committed 2' in a message says that its sender knows the chosen values up to slot 2."),
     ("Promise(", "A Promise lists its sender's votes: [3=a voted in 1.0] is one for the value a in slot 3."),
     (

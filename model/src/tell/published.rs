@@ -1,4 +1,4 @@
-//! The counts published in `model/tables/scopes.md`, used to estimate a search's progress.
+//! The counts published in `model/tables/scopes.md`, by which a check chooses its scopes.
 
 const TABLE: &str = include_str!("../../tables/scopes.md");
 

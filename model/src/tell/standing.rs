@@ -1,11 +1,39 @@
 //! Describes a server's state in sentences for beginners.
 
-use spec::{Role, ServerSet, Span, View};
+use spec::{LocalTime, Replica, Role, Rules, ServerSet, Slot, Span, View};
 
-use crate::scope::Scope;
-use crate::state::{Choice, NOW, Node, letter, members};
+use crate::scope::{Scope, Value};
+use crate::state::{Choice, NOW, Node, State, letter, members};
+use crate::system::System;
 pub use crate::tell::phrases::granted;
 use crate::tell::words::{self, the_servers};
+use crate::variants::rules::Recording;
+
+/// Of a sampled server's chosen slots, so many of the latest are listed.
+const CHOSEN_LISTED: u64 = 2;
+
+/// A whole state: each server, the chosen values and the network.
+pub(crate) fn state(system: &System, state: &State) -> String {
+    let mut text = String::new();
+    for (server, node) in system.servers().zip(state.servers()) {
+        text += &format!("server {server}: {}.\n", card(&system.scope, node).join(". "));
+    }
+    let listed = |all: Vec<String>| if all.is_empty() { "nothing".into() } else { all.join("; ") };
+    let chosen = state.ghost.chosen.iter().map(|(slot, value)| format!("{value:?} in slot {slot}"));
+    let sent = system.in_flight(state).into_iter().map(|it| format!("{} to {}", words::envelope(&it), it.to));
+    text + &format!("chosen: {}.\nin flight: {}.", listed(chosen.collect()), listed(sent.collect()))
+}
+
+/// A server of a sampled run, whose log may be long.
+pub(crate) fn sampled(replica: &Replica<Value, Recording>, now: LocalTime) -> String {
+    let (committed, voters) = (replica.history().committed(), replica.epoch().membership.voters);
+    let mut said = vec![role(replica), format!("Takes {} for the voters", the_servers(voters.iter()))];
+    said.extend(lease(replica, now, replica.lease_remaining(now)));
+    said.extend(trouble(replica));
+    said.push(format!("Has committed the log up to slot {committed}"));
+    said.extend(slots(replica, Slot(committed.0.saturating_sub(CHOSEN_LISTED))));
+    said.join(". ") + "."
+}
 
 /// Like [`sentences`], with the members as this server knows them if the scope changes them.
 pub fn card(scope: &Scope, node: &Node) -> Vec<String> {
@@ -20,10 +48,11 @@ pub fn card(scope: &Scope, node: &Node) -> Vec<String> {
 
 /// Describes a server, most important facts first.
 pub fn sentences(node: &Node) -> Vec<String> {
-    let mut said = vec![role(node)];
-    said.extend(lease(node));
-    said.extend(trouble(node));
-    said.extend(slots(node));
+    let mut said = vec![role(&node.replica)];
+    said.extend(lease(&node.replica, NOW, words::lease_remaining(node)));
+    said.extend(node.readable.map(|_| "May answer reads alone".into()));
+    said.extend(trouble(&node.replica));
+    said.extend(slots(&node.replica, Slot::NONE));
     if !node.applied.is_empty() {
         let applied: Vec<_> = node.applied.iter().map(|&(_, value)| letter(value).to_string()).collect();
         said.push(format!("Has applied {}", applied.join(", then ")));
@@ -39,8 +68,7 @@ pub fn sentences(node: &Node) -> Vec<String> {
     said
 }
 
-fn role(node: &Node) -> String {
-    let replica = &node.replica;
+fn role<R>(replica: &Replica<Value, R>) -> String {
     let (me, promised) = (replica.config().me, replica.durable().promised);
     match replica.role() {
         Role::Leading(leading) => format!("Leads view {}", leading.view),
@@ -54,10 +82,9 @@ fn role(node: &Node) -> String {
     }
 }
 
-fn lease(node: &Node) -> Vec<String> {
-    let replica = &node.replica;
+fn lease<R>(replica: &Replica<Value, R>, now: LocalTime, remaining: Option<Span>) -> Vec<String> {
     let mut said = Vec::new();
-    if let Some(rest) = words::lease_remaining(node) {
+    if let Some(rest) = remaining {
         said.push(format!("Holds the lease {}", words::remaining(rest)));
     } else if let Role::Leading(leading) = replica.role()
         && let Some(round) = leading.lease.rounds.back()
@@ -69,21 +96,18 @@ fn lease(node: &Node) -> Vec<String> {
             format!("Has asked for the lease (#{}); granted by {by}", round.number)
         });
     }
-    if let (Some(to), Some(grant)) = (granted(node), replica.grant()) {
-        let rest = words::remaining(grant.until - NOW);
+    if let Some(grant) = replica.grant().filter(|it| now < it.until && it.view.leader != replica.config().me)
+    {
+        let (to, rest) = (grant.view.leader, words::remaining(grant.until - now));
         // Round 0 is the grant that a restart assumes.
         let how =
             if grant.round == 0 { "Assumes since its restart that it has granted" } else { "Has granted" };
         said.push(format!("{how} server {to} a lease; the grant runs {rest}"));
     }
-    if node.readable.is_some() {
-        said.push("May answer reads alone".into());
-    }
     said
 }
 
-fn trouble(node: &Node) -> Vec<String> {
-    let replica = &node.replica;
+fn trouble(replica: &Replica<Value, impl Rules>) -> Vec<String> {
     let mut said = Vec::new();
     if replica.recovering().is_some() {
         said.push("Has lost its disk, and takes no part until it has recovered".into());
@@ -97,17 +121,17 @@ fn trouble(node: &Node) -> Vec<String> {
     said
 }
 
-/// Describes a server's slots, except those that opened client sessions before the run.
-fn slots(node: &Node) -> Vec<String> {
-    let history = node.replica.history();
+/// Describes a server's slots above this one, except the chosen ones that open client sessions.
+fn slots<R>(replica: &Replica<Value, R>, above: Slot) -> Vec<String> {
+    let history = replica.history();
     let mut said = Vec::new();
-    if history.base() > spec::Slot::NONE {
+    if history.base() > Slot::NONE {
         said.push(format!("Has a snapshot up to slot {}", history.base()));
     }
-    for (slot, entry) in history.above(spec::Slot::NONE) {
+    for (slot, entry) in history.above(above) {
         let choice = Choice::from(&entry.command);
         match (choice, entry.committed) {
-            (Choice::Open(_), _) => {}
+            (Choice::Open(_), true) => {}
             (_, true) => said.push(format!("Slot {slot}: {choice:?}, chosen")),
             (_, false) => said.push(format!("Slot {slot}: {choice:?}, voted for in view {}", entry.view)),
         }

@@ -51,7 +51,8 @@ pub const STOPS: &[Stop] = &[
         question: "Must server 0 wait before it takes part?",
         answer: "Yes. Its vote was part of a majority that chose a value. It has forgotten that vote, so it \
                  helps to choose a different value for the same slot. It must first ask every other server \
-                 what it may have promised and voted for.",
+                 what it may have promised and voted for. Only a server that has kept its disk may promise at once, \
+                 because that promise reports the vote.",
     },
     Stop {
         variant: "thesis-grant-forgotten",
@@ -84,7 +85,7 @@ pub(super) fn stops() -> impl Iterator<Item = &'static Stop> {
 const DUEL: Stop = Stop {
     variant: CORRECT,
     title: "duelling leaders",
-    before: "No rule is broken here, and no server fails. Server 0 leads, and has proposed a. Server 1 has missed it, and stands for a higher view. \
+    before: "No rule is changed here, and no server fails. Server 0 leads, and has proposed a. Server 1 has missed it, and stands for a higher view. \
         Server 2 promises that view just before the proposal arrives, and so must reject the proposal. So server 0 stands again, for a view that is higher still.",
     question: "Can the two leaders keep each other from choosing anything, for ever?",
     answer: "Yes, if the timing stays this bad. Agreement is never at risk, but no deterministic protocol can also promise a decision under every \

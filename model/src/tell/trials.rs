@@ -220,10 +220,10 @@ pub fn details(trials: &[Trial]) -> String {
 fn verdict(trial: &Trial) -> &'static str {
     match (trial.exit(), trial.fell(), trial.description.falls) {
         (Exit::Done, Some(verdict), _) => called(verdict.name),
-        (Exit::Done, None, _) => "nothing, as it should",
+        (Exit::Done, None, _) => "nothing, as expected",
         (Exit::Incomplete, ..) => "INCOMPLETE",
         (_, Some(verdict), _) => called(verdict.name),
-        (_, None, _) => "NOTHING: IT SURVIVED",
+        (_, None, _) => "NOTHING: THE BUG WAS NOT FOUND",
     }
 }
 
@@ -243,8 +243,9 @@ pub fn conclusion(trials: &[Trial], program: &str) -> String {
             }
             (_, Some(falls), _) => {
                 let falls = called(falls);
-                text +=
-                    &format!("{name} ({deviation}) SURVIVED: '{falls}' holds in every state of its scope.\n");
+                text += &format!(
+                    "{name} ({deviation}) was NOT FOUND: '{falls}' holds in every state of its scope.\n"
+                );
             }
             (_, None, _) => {
                 text += &format!(

@@ -19,6 +19,13 @@ pub(super) fn of(system: &System, state: &State) -> Vec<&'static str> {
     names
 }
 
+/// The same without the check of progress.
+pub(super) fn of_safety(system: &System, state: &State) -> Vec<&'static str> {
+    let checked = ones(system.looked_for())
+        .filter(|&at| PROPERTIES.get(at).is_some_and(|it| it.name != RECOVERABILITY));
+    checked.filter(|&at| !system.holds(at, state)).map(|at| PROPERTIES[at].name).collect()
+}
+
 /// Whether a property holds in this state, and is violated when the check of progress goes on from it.
 pub(super) fn is_ahead(system: &System, property: &str, state: &State) -> bool {
     place(property).is_some_and(|at| system.holds(at, state)) && harm_ahead(system, state) == Some(property)
@@ -38,7 +45,7 @@ pub(super) fn skipped(scope: &Scope) -> Vec<&'static str> {
 
 /// Adds to the properties that a scope is not judged by. A name that this build does not have is not judged anyway.
 pub(super) fn skip<'a>(scope: &mut Scope, names: impl IntoIterator<Item = &'a str>) {
-    let all = names.into_iter().chain(skipped(scope)).filter_map(place);
+    let all = names.into_iter().filter_map(place);
     model_checker::internal::skip_properties(scope, all.fold(0, |bits, at| bits | 1 << at));
 }
 

@@ -45,7 +45,7 @@ pub fn why(system: &System, property: &str, run: &Steps) -> String {
         RECOVERABILITY => run_ahead(system, run),
         _ => None,
     };
-    known.unwrap_or_else(|| format!("'{}' does not hold after the last step", violations::called(property)))
+    known.unwrap_or_else(|| format!("'{}' is violated after the last step", violations::called(property)))
 }
 
 /// Like `why`, for a counterexample.
@@ -372,11 +372,11 @@ fn two_holders(state: &State) -> String {
     let mut holders: Vec<_> =
         state.nodes.iter().filter(|node| node.holder).map(|node| node.replica.config().me).collect();
     holders.dedup();
-    let says = |(place, server): (usize, &ServerId)| {
-        let verb = if place == 0 { "holds" } else { "believes in" };
-        format!("server {server} {verb} {}", belief(state, *server))
-    };
-    holders.iter().enumerate().map(says).collect::<Vec<_>>().join(", and ")
+    holders
+        .iter()
+        .map(|&server| format!("server {server} holds {}", belief(state, server)))
+        .collect::<Vec<_>>()
+        .join(", and ")
 }
 
 fn surprised(system: &System, run: &Steps) -> Option<String> {

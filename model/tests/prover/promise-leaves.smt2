@@ -69,7 +69,7 @@
 ; promised after the action
 (define-fun promised_next ((m server) (w view)) Bool (or (promised m w) (and (= m n) (= w v))))
 
-; goal promise-leaves, after the action, is broken: a promise left every lower view
+; goal promise-leaves, after the action, is violated: a promise left every lower view
 (declare-const some_n server)
 (declare-const some_v view)
 (declare-const some_w view)

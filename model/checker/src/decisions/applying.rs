@@ -13,7 +13,7 @@ use spec::internal::apply::{
 use spec::internal::copies::Halt;
 
 use super::exhaust::explore;
-use super::world::{Decision, Mistake, Probe, Variant, World, require};
+use super::world::{Decision, Mistake, Place, Probe, Variant, World, require};
 
 pub(super) const DECISION: Decision = Decision {
     name: "applying",
@@ -78,6 +78,7 @@ const SLOTS: u64 = 2;
 const RESTORED: u64 = 10;
 const STARTS_MAX: u8 = 3;
 const FOREIGN_ORIGIN: u64 = 99;
+const STUCK: &str = "the server can now neither catch up nor stop";
 
 /// Where the state machine keeps its state.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -310,6 +311,8 @@ impl State {
 impl World for State {
     type Action = Action;
 
+    const LANES: &'static [&'static str] = &["the cluster", "the server"];
+    const STUCK: Option<&'static str> = Some(STUCK);
     const PROBES: &'static [Probe<Self>] = &[
         ("a database is recalled", |it| it.process.is_some_and(|it| it.kept == Some(it.applier.on_disk()))),
         ("a database waits to be replaced", |it| it.process.is_some_and(|it| it.applier.lacks_state())),
@@ -448,7 +451,46 @@ impl World for State {
                 return Some("an update would now be acknowledged with a result that is not its own");
             }
         }
-        (!self.catches_up(variant)).then_some("the server can now neither catch up nor stop")
+        (!self.catches_up(variant)).then_some(STUCK)
+    }
+
+    fn place(&self, action: &Action) -> Place {
+        match action {
+            Action::Choose(_) | Action::Checkpoint | Action::Tick => Place::At(0),
+            Action::Deliver(_) | Action::Fetch(_) | Action::FetchUnreadable => {
+                Place::Arrow { from: 0, to: 1 }
+            }
+            Action::Start(_) | Action::FindEnd | Action::Freeze | Action::LogWhileStopping => Place::At(1),
+            Action::Miscount { .. } | Action::Crash | Action::Recover => Place::Fault(1),
+        }
+    }
+
+    fn parts(&self) -> Vec<(String, String)> {
+        let told = |Content { slot, is_right }| match (slot, is_right) {
+            (0, _) => "is empty".into(),
+            (_, true) => format!("has this cluster's state of slot {slot}"),
+            (_, false) => format!("has a wrong or foreign state of slot {slot}"),
+        };
+        let process = match self.process.map(|it| it.applier) {
+            None => "Is down.".into(),
+            Some(it) if it.lacks_state() => "Runs, and waits for a snapshot to replace its state.".into(),
+            Some(it) => format!("Runs, and has followed the log to slot {}.", it.position()),
+        };
+        let snapshot = self
+            .snapshot
+            .map_or("It has no snapshot".into(), |it| format!("Its snapshot {}", told(it.content)));
+        let checkpoint = if self.is_merged {
+            format!(" Its checkpoint is at slot {}.", self.checkpoint)
+        } else {
+            String::new()
+        };
+        vec![
+            (
+                "the cluster".into(),
+                format!("Has acknowledged the log up to slot {}.{checkpoint}", self.chosen),
+            ),
+            ("the server".into(), format!("{process} Its state machine {}. {snapshot}.", told(self.content))),
+        ]
     }
 }
 

@@ -23,6 +23,7 @@ mod peers;
 mod provenance;
 mod server;
 mod surroundings;
+mod words;
 
 use spec::ServerId;
 
@@ -111,18 +112,30 @@ fn sample(task: Task<'_>, runs: usize, probes: &[&'static str], run: fn(&mut Clu
         samples: "runs with wrong, hung, rolled-back or foreign servers",
         ..SearchResult::default()
     };
-    let take = |seed: u64, number: u64, kept: Option<&[i64]>| {
+    let take_and_describe = |seed: u64, number: u64, kept: Option<&[i64]>, describes: bool| {
         let mut cluster =
             Cluster::new(Surroundings::new((seed, number), task.variant(), Choices::keeping(kept)));
+        (cluster.describes, cluster.around.oracle.skips_progress) = (describes, task.skips_progress);
         if let Err(panic) = guarded_in("a sampled run of spec/src/integrity", || run(&mut cluster)) {
             cluster.around.oracle.fail_always(Run::fault_of(&panic));
         }
+        cluster.describe_steps();
         cluster.around
     };
+    let take = |seed: u64, number: u64, kept: Option<&[i64]>| take_and_describe(seed, number, kept, false);
     let told = |sample: Sample, taken: usize| {
-        let Surroundings { setting, oracle, .. } = take(sample.seed, sample.number, Some(&sample.kept));
+        let Surroundings { setting, oracle, .. } =
+            take_and_describe(sample.seed, sample.number, Some(&sample.kept), true);
+        let lanes = (0..setting.servers).map(|id| format!("server {id}")).collect();
         let setting = format!("Sampled run {} of seed {}. {setting}", sample.number, sample.seed);
-        let run = oracle.violation.map(|(fault, steps)| Run { setting, steps, fault });
+        let run = oracle.violation.map(|(fault, steps)| Run {
+            setting,
+            lanes,
+            steps,
+            fault,
+            diagnosis: None,
+            is_stuck: oracle.is_stuck,
+        });
         SearchResult { run, sample: Some(sample), ..after(taken) }
     };
     if let Some(sample) = task.only {
@@ -159,12 +172,14 @@ struct Cluster {
     leftovers: Vec<Server>,
     clients: Clients,
     around: Surroundings,
+    /// Whether each step of the run gets the states of the servers.
+    describes: bool,
 }
 
 impl Cluster {
     fn new(around: Surroundings) -> Self {
         let servers = (0..around.setting.servers).map(|id| Server::new(ServerId(id))).collect();
-        Self { servers, leftovers: Vec::new(), clients: Clients::default(), around }
+        Self { servers, leftovers: Vec::new(), clients: Clients::default(), around, describes: false }
     }
 
     fn tick(&mut self) {
@@ -176,5 +191,6 @@ impl Cluster {
         self.with_leftovers(Server::tick);
         self.servers.iter_mut().for_each(|server| server.tick(&mut self.around));
         self.around.draw_anew();
+        self.describe_steps();
     }
 }

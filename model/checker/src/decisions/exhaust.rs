@@ -7,7 +7,7 @@ use std::sync::{Arc, OnceLock};
 
 use stateright::{Checker, Model, Property};
 
-use super::world::{Run, SearchResult, Task, Variant, World};
+use super::world::{Place, Run, RunStep, SearchResult, Task, Variant, World};
 use crate::search::reference::{BYTES_PER_STATE, watch};
 use crate::state::intern::{Wide, deep_size, wide_hash};
 use crate::step::calls::guarded_in;
@@ -19,14 +19,22 @@ const PART: &str = "a model of spec/src/integrity";
 /// Explores every state of a world, unless a limit ends the search.
 pub(super) fn explore<W: World>(task: Task<'_>) -> SearchResult {
     let initial = || W::initial(task.variant()).into_iter().map(|it| State::of(it, task.variant())).collect();
-    search(task, &initial, &W::PROBES.iter().map(|&(name, _)| name).collect::<Vec<_>>())
+    let probes: Vec<_> = W::PROBES.iter().map(|&(name, _)| name).collect();
+    let mut result = search(task, &initial, &probes, W::STUCK.filter(|_| task.skips_progress));
+    if let Some(run) = &mut result.run {
+        run.lanes = W::LANES.iter().map(ToString::to_string).collect();
+        run.is_stuck = W::STUCK == Some(run.fault);
+    }
+    result
 }
 
 trait AnyWorld: Debug + ToString + Send + Sync {
     /// Adds each possible step of the state that has this world.
     fn steps(&self, state: &State, variant: Variant, steps: &mut Vec<Step>);
-    /// The action at this place, in words.
-    fn told(&self, place: usize) -> String;
+    /// The action at this place, which leads to `next`, as a step of a counterexample.
+    fn told(&self, place: usize, next: &dyn AnyWorld, task: Task<'_>) -> RunStep;
+    fn parts(&self) -> Vec<(String, String)>;
+    fn diagnosis(&self) -> Option<String>;
 }
 
 impl<W: World> AnyWorld for W {
@@ -43,12 +51,25 @@ impl<W: World> AnyWorld for W {
         }
     }
 
-    fn told(&self, place: usize) -> String {
+    fn told(&self, place: usize, next: &dyn AnyWorld, task: Task<'_>) -> RunStep {
         let mut actions = Vec::new();
         _ = guarded_in(PART, || self.actions(&mut actions));
-        actions
-            .get(place)
-            .map_or("the model asks the handler what can happen next".into(), ToString::to_string)
+        let action = actions.get(place);
+        RunStep {
+            words: action
+                .map_or("the model asks the handler what can happen next".into(), ToString::to_string),
+            place: action.map_or(Place::Across, |it| self.place(it)),
+            parts: next.parts(),
+            events: action.and_then(|it| guarded_in(PART, || self.events(it, task)).ok()).unwrap_or_default(),
+        }
+    }
+
+    fn parts(&self) -> Vec<(String, String)> {
+        guarded_in(PART, || World::parts(self)).unwrap_or_default()
+    }
+
+    fn diagnosis(&self) -> Option<String> {
+        guarded_in(PART, || World::diagnosis(self)).ok()?
     }
 }
 
@@ -93,6 +114,8 @@ impl Hash for State {
 struct System {
     variant: Variant,
     initial: Vec<State>,
+    /// The fault that is not looked for.
+    skipped: Option<&'static str>,
     /// The probes that were reached, as bits. They are no properties, because stateright keeps the shortest run only of a sole property.
     reached: AtomicU64,
     bytes_max: AtomicUsize,
@@ -121,11 +144,18 @@ impl Model for System {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always(CLAIM, |_, state: &State| state.fault.is_none())]
+        vec![Property::always(CLAIM, |it: &Self, state: &State| {
+            state.fault.is_none() || state.fault == it.skipped
+        })]
     }
 }
 
-fn search(task: Task<'_>, initial: &dyn Fn() -> Vec<State>, probes: &[&'static str]) -> SearchResult {
+fn search(
+    task: Task<'_>,
+    initial: &dyn Fn() -> Vec<State>,
+    probes: &[&'static str],
+    skipped: Option<&'static str>,
+) -> SearchResult {
     if let Some(reason) = task.must_end(BYTES_PER_STATE) {
         return SearchResult { incomplete: Some(reason), ..SearchResult::default() };
     }
@@ -133,13 +163,14 @@ fn search(task: Task<'_>, initial: &dyn Fn() -> Vec<State>, probes: &[&'static s
         Ok(initial) => initial,
         Err(panic) => {
             let run =
-                Run { setting: "The model begins.".into(), steps: Vec::new(), fault: Run::fault_of(&panic) };
+                Run { setting: "The model begins.".into(), fault: Run::fault_of(&panic), ..Run::default() };
             return SearchResult { run: Some(run), ..SearchResult::default() };
         }
     };
     let system = System {
         variant: task.variant(),
         initial,
+        skipped,
         reached: 0.into(),
         bytes_max: 0.into(),
         must_end: false.into(),
@@ -154,13 +185,20 @@ fn search(task: Task<'_>, initial: &dyn Fn() -> Vec<State>, probes: &[&'static s
     });
     // stateright takes the steps again to rebuild a run.
     checker.model().must_end.store(false, Ordering::Relaxed);
-    let mut states_of_run = Vec::new();
     let run = checker.discovery(CLAIM).map(|path| {
-        let (fault, path) = (path.last_state().fault.unwrap_or_default(), path.into_vec());
-        let steps =
-            path.iter().filter_map(|(state, step)| Some(state.world.told(step.as_ref()?.0))).collect();
-        states_of_run = path[1..].iter().map(|(state, _)| format!("{:?}", state.world)).collect();
-        Run { setting: path[0].0.world.to_string(), steps, fault }
+        let (last, path) = (path.last_state().clone(), path.into_vec());
+        Run {
+            setting: path[0].0.world.to_string(),
+            steps: path
+                .iter()
+                .filter_map(|(state, step)| {
+                    step.as_ref().map(|(place, next)| state.world.told(*place, &*next.world, task))
+                })
+                .collect(),
+            fault: last.fault.unwrap_or_default(),
+            diagnosis: last.world.diagnosis(),
+            ..Run::default()
+        }
     });
     let (incomplete, reached) = (incomplete.into_inner(), checker.model().reached.load(Ordering::Relaxed));
     let is_whole = run.is_none() && incomplete.is_none();
@@ -172,7 +210,6 @@ fn search(task: Task<'_>, initial: &dyn Fn() -> Vec<State>, probes: &[&'static s
     SearchResult {
         states: checker.unique_state_count(),
         run,
-        states_of_run,
         unreached,
         incomplete,
         ..SearchResult::default()

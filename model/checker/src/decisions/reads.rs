@@ -7,7 +7,7 @@ use spec::Slot;
 use spec::internal::read_index::Reads;
 
 use super::exhaust::explore;
-use super::world::{Decision, Mistake, Probe, Variant, World, require};
+use super::world::{Decision, Mistake, Place, Probe, Variant, World, require};
 
 pub(super) const DECISION: Decision = Decision {
     name: "reads",
@@ -65,6 +65,7 @@ fn tables(start: u64, variant: Variant) -> [Reads<usize>; 2] {
 impl World for State {
     type Action = Action;
 
+    const LANES: &'static [&'static str] = &["leader", "follower"];
     const PROBES: &'static [Probe<Self>] =
         &[("a read waits for its index", |it| it.tables[0].clone().take_ready(Slot(SLOTS)).is_some())];
 
@@ -121,6 +122,30 @@ impl World for State {
 
     fn fault(&self, _: Variant) -> Option<&'static str> {
         self.fault
+    }
+
+    fn place(&self, action: &Action) -> Place {
+        match action {
+            Action::Choose | Action::Answer(_) => Place::At(0),
+            Action::Apply | Action::Begin(_) => Place::At(1),
+            Action::Deliver(_) | Action::Fail(_) => Place::Arrow { from: 0, to: 1 },
+            Action::Restart => Place::Fault(1),
+        }
+    }
+
+    fn parts(&self) -> Vec<(String, String)> {
+        let read = |(at, Read { number, floor, index }): (usize, &Read)| {
+            let answer = index.map_or("has not answered".into(), |it| format!("has answered with slot {it}"));
+            (
+                format!("read {at}"),
+                format!("Has the number {number}, and must see slot {floor}. The leader {answer}."),
+            )
+        };
+        let servers = [
+            ("leader".into(), format!("Has acknowledged the log up to slot {}.", self.chosen)),
+            ("follower".into(), format!("Has applied the log up to slot {}.", self.applied)),
+        ];
+        servers.into_iter().chain(self.reads.iter().enumerate().map(read)).collect()
     }
 }
 

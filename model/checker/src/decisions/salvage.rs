@@ -7,7 +7,7 @@ use spec::internal::salvage::{Disk, Founding, restored_slot, salvage};
 use spec::{Command, Delivery, Durable, Record, ServerId, SessionId, Slot, Update, View};
 
 use super::exhaust::explore;
-use super::world::{Decision, Mistake, Probe, Variant, World, require};
+use super::world::{Decision, Mistake, Place, Probe, Variant, World, listed, require};
 
 pub(super) const DECISION: Decision = Decision {
     name: "salvage",
@@ -166,6 +166,36 @@ impl World for State {
         let disks = [0, 1, 2, 0].map(|server| self.disk(server, variant));
         let mut sets = disks[..3].chunks(1).chain(disks.windows(2)).chain([&disks[..3]]);
         sets.find_map(|set| self.fault_of(set))
+    }
+
+    fn place(&self, action: &Action) -> Place {
+        match *action {
+            Action::Elect(_) => Place::Across,
+            Action::Vote { server, .. } => u8::try_from(server).map_or(Place::Across, Place::At),
+            Action::Learn => Place::At(0),
+            Action::Lose(_) => Place::Fault(1),
+        }
+    }
+
+    fn parts(&self) -> Vec<(String, String)> {
+        let server = |server: usize| {
+            let votes = SLOTS.iter().zip(self.votes).filter_map(|(slot, votes)| {
+                votes[server].map(|(view, value)| format!("value {value} in slot {slot} and view {view}"))
+            });
+            let disk = match self.loss.filter(|_| server == 1) {
+                Some(Loss::Damaged) => " Its disk has lost the vote for slot 3.",
+                Some(_) => " Its new disk has none of them.",
+                None if server == 0 && self.has_learnt => " It knows that slot 3 is chosen.",
+                None => "",
+            };
+            (format!("server {server}"), format!("Votes: {}.{disk}", listed(votes)))
+        };
+        let chosen = SLOTS
+            .iter()
+            .zip(self.chosen)
+            .filter_map(|(slot, it)| Some(format!("value {} in slot {slot}", it?)));
+        let log = format!("The view is {}. Chosen: {}.", self.view, listed(chosen));
+        (0..3).map(server).chain([("the log".into(), log)]).collect()
     }
 }
 

@@ -7,7 +7,7 @@ use spec::internal::switch::{Facts, Stage, listens};
 use spec::{ServerId, ServerSet};
 
 use super::exhaust::explore;
-use super::world::{Decision, Mistake, Probe, Variant, World, require};
+use super::world::{Decision, Mistake, Place, Probe, Variant, World, listed, require};
 
 pub(super) const DECISION: Decision = Decision {
     name: "switch",
@@ -27,7 +27,8 @@ const SILENT_PEER_UPGRADED: Mistake =
     Mistake { name: "silent-peer-upgraded", instead: "a peer that was not heard counts as upgraded" };
 
 const SERVERS: [ServerId; 3] = [ServerId(0), ServerId(1), ServerId(2)];
-const UPDATES: usize = 2;
+/// The handler sees only whether a log has an update, so one stands for any number.
+const UPDATES: usize = 1;
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 enum Entry {
@@ -170,6 +171,34 @@ impl World for State {
 
     fn fault(&self, _: Variant) -> Option<&'static str> {
         self.fault
+    }
+
+    fn place(&self, action: &Action) -> Place {
+        match *action {
+            Action::Hear(me, peer) => Place::Arrow { from: peer.0, to: me.0 },
+            Action::Upgrade(me) => Place::Fault(me.0),
+            Action::Apply(me) | Action::Update(me) | Action::Lead(me) => Place::At(me.0),
+            Action::Switch => Place::At(self.leader.0),
+            Action::Choose(_) => Place::Across,
+        }
+    }
+
+    fn parts(&self) -> Vec<(String, String)> {
+        let entries = |all: &[Entry]| {
+            listed(all.iter().map(|&it| if it == Entry::Switch { "the switch" } else { "an update" }))
+        };
+        let server = |(me, Server { applied, heard, upgraded }): (ServerId, Server)| {
+            let release = if self.upgraded.contains(me) { "this" } else { "the last" };
+            let role = if me == self.leader { "Leads" } else { "Follows" };
+            let words = format!(
+                "{role}, and runs {release} release. Entries applied: {applied}. Servers heard: {}. Known to be upgraded: {}.",
+                listed(heard.iter()),
+                listed(upgraded.iter())
+            );
+            (format!("server {me}"), words)
+        };
+        let log = format!("Chosen: {}. Proposed: {}.", entries(&self.log), entries(&self.open));
+        SERVERS.into_iter().zip(self.servers).map(server).chain([("the log".into(), log)]).collect()
     }
 }
 

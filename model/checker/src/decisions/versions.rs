@@ -8,7 +8,7 @@ use spec::internal::apply::{Applier, MachineInfo, Step, StoredTrust, Trust};
 use spec::internal::copies::Basis;
 
 use super::exhaust::explore;
-use super::world::{Decision, Mistake, Probe, Variant, World, require};
+use super::world::{Decision, Mistake, Place, Probe, Variant, World, listed, require};
 
 pub(super) const DECISION: Decision = Decision {
     name: "versions",
@@ -87,6 +87,7 @@ impl State {
 impl World for State {
     type Action = Action;
 
+    const LANES: &'static [&'static str] = &["the log", "the copy"];
     const PROBES: &'static [Probe<Self>] = &[("a recalled result of the new version is compared", |it| {
         it.version == 1
             && !it.chain.basis.is_void()
@@ -139,6 +140,37 @@ impl World for State {
     fn fault(&self, _: Variant) -> Option<&'static str> {
         (!self.chain.is_pure && !self.chain.basis.is_void())
             .then_some("its hash is compared, and covers a result of another version")
+    }
+
+    fn place(&self, action: &Action) -> Place {
+        match action {
+            Action::Choose(_) => Place::At(0),
+            Action::Deliver => Place::Arrow { from: 0, to: 1 },
+            Action::Freeze => Place::At(1),
+            Action::Restart { .. } => Place::Fault(1),
+        }
+    }
+
+    fn parts(&self) -> Vec<(String, String)> {
+        let entry = |entry: &Entry| match entry {
+            Entry::Update(None) => "an update".into(),
+            Entry::Update(Some(version)) => format!("an update with a stored result of version {version}"),
+            Entry::Marker(version) => format!("a marker of version {version}"),
+        };
+        let Chain { slots, basis, .. } = self.chain;
+        let compared = if basis.is_void() {
+            "is not compared".into()
+        } else {
+            format!("is compared as one of version {}", basis.version)
+        };
+        let copy = format!(
+            "Runs version {}. Its hash of results ends at slot {slots}, and {compared}. Its snapshot ends at slot {}.",
+            self.version, self.snapshot.slots
+        );
+        vec![
+            ("the log".into(), format!("Chosen: {}.", listed(self.log.iter().map(entry)))),
+            ("the copy".into(), copy),
+        ]
     }
 }
 

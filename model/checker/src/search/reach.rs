@@ -24,13 +24,13 @@ pub fn reach(
         let system = request.system(index);
         return meeting::run(&system)
             .map(|path| run(system, path))
-            .ok_or("the search for such a run gave up");
+            .ok_or("the search for such a trace gave up");
     }
     // With one worker, the step that is first seen belongs to the state set that is inspected next.
     let mut request = Request { workers: 1, ..request.clone() };
     request.scopes[index].probes = std::slice::from_ref(&probe.name);
     loop {
-        let system = request.system(index).asking(Question::Unreached(probe, Box::default()));
+        let system = request.system(index).asking(Question::no_step(probe.witnessed));
         let first = system.initial_state();
         if !system.holds(QUESTION, &first) {
             return Ok(run(system, vec![(first, None)]));

@@ -3,8 +3,9 @@
 //! The model keeps every clock at zero, lets each time that is over be just over, and forgets how often a question was repeated. So
 //! each handler call of a search is also made on a twin that is not tidy. Both must do the same, and be equal once both are tidied.
 
-use spec::internal::{age_expired, clamp_expired};
-use spec::{Config, Durable, Effect, Effects, Input as Core, LocalTime, Message, Replica, Span, Timer};
+use serde_json::Value as Json;
+use spec::internal::{age_expired, clamp_expired, start_unchecked, with_rules};
+use spec::{Config, Durable, Effect, Effects, Input as Core, LocalTime, Message, Paxos, Span, Timer};
 
 use super::Server;
 use crate::scope::Value;
@@ -38,7 +39,7 @@ pub(super) fn steps_alike(
     rules::unwatched(|| {
         let mut effects = Effects::new();
         twin.step(input, LATER, &mut effects);
-        effects.as_slice() == listed && are_alike(twin, is)
+        are_alike(twin, is) && effects.as_slice() == listed
     })
 }
 
@@ -51,11 +52,12 @@ pub(super) fn starts_alike(
 ) -> bool {
     rules::unwatched(|| {
         let mut effects = Effects::new();
-        let twin = Replica::start(config, *is.rules(), disk, LATER, &mut effects);
-        effects.as_slice() == listed && twin.is_ok_and(|twin| are_alike(twin, is))
+        let twin = start_unchecked(config, *is.rules(), disk, LATER, &mut effects);
+        are_alike(twin, is) && effects.as_slice() == listed
     })
 }
 
+/// A time that the model would never advance ends the step with a panic, which is reported with its trace.
 fn are_alike(mut twin: Server, server: &Server) -> bool {
     let has_same_lease = twin.lease_remaining(LATER) == server.lease_remaining(NOW);
     twin.shift_time(Span(-AHEAD.0));
@@ -65,7 +67,31 @@ fn are_alike(mut twin: Server, server: &Server) -> bool {
         clamp_expired(&mut server, NOW);
         server
     };
-    has_same_lease && (twin == *server || twin == tidied())
+    let is_equal = twin == *server || twin == tidied();
+    if !is_equal && let Some(field) = unshifted(&as_json(server), &as_json(&twin)) {
+        panic!(
+            "the time in `replica{field}` is not listed in `each_time`, in spec/src/internal/normalise.rs"
+        );
+    }
+    has_same_lease && is_equal
+}
+
+fn as_json(server: &Server) -> Json {
+    serde_json::to_value(with_rules(server.clone(), Paxos)).unwrap_or_default()
+}
+
+/// The path to a field that has stayed [`AHEAD`] in a twin whose times were shifted back.
+fn unshifted(own: &Json, twin: &Json) -> Option<String> {
+    match own {
+        Json::Number(time) => (time.as_i64()?.checked_add(AHEAD.0) == twin.as_i64()).then(String::new),
+        Json::Array(items) => {
+            (0..).zip(items).find_map(|(at, own)| Some(format!("[{at}]{}", unshifted(own, &twin[at])?)))
+        }
+        Json::Object(fields) => {
+            fields.iter().find_map(|(name, own)| Some(format!(".{name}{}", unshifted(own, &twin[name])?)))
+        }
+        _ => None,
+    }
 }
 
 /// Whether the back-off that this timer has left in a server decides only when it asks again, and whom it asks for chosen values.

@@ -2,31 +2,40 @@
 
 use std::sync::{Arc, OnceLock};
 
-use super::probes::{Probe, Witness};
+use super::probes::Witness;
 use super::properties::QUESTION;
 use super::{Action, System};
 use crate::state::{PROBE_REACHED, State};
 
+/// Says of a state, in its system, whether it is as it should be.
+type Invariant = Arc<dyn Fn(&System, &State) -> bool + Send + Sync>;
+/// Says whether a step is the one that is looked for.
+type Sought = Arc<dyn Fn(&Witness<'_>) -> bool + Send + Sync>;
+
 #[derive(Clone)]
 pub(crate) enum Question {
-    /// Does this hold in every state? It does not read the network.
-    Always(Arc<dyn Fn(&State) -> bool + Send + Sync>),
-    /// Is this probe never reached? With the first step that was seen to reach it.
-    Unreached(&'static Probe, Box<OnceLock<(State, Action)>>),
+    /// Does this hold in every state? In a search of state sets, it may not read the network.
+    Always(Invariant),
+    /// Is there no such step? With the first that was seen.
+    Unreached(Sought, Box<OnceLock<(State, Action)>>),
 }
 
 impl Question {
-    pub(super) fn holds(&self, state: &State) -> bool {
+    pub(crate) fn no_step(is_sought: impl Fn(&Witness<'_>) -> bool + Send + Sync + 'static) -> Self {
+        Self::Unreached(Arc::new(is_sought), Box::default())
+    }
+
+    pub(super) fn holds(&self, system: &System, state: &State) -> bool {
         match self {
-            Self::Always(holds) => holds(state),
+            Self::Always(holds) => holds(system, state),
             Self::Unreached(..) => state.ghost.broken & PROBE_REACHED == 0,
         }
     }
 
-    /// Whether a step reaches the probe that is asked for.
+    /// Whether a step is the one that is asked for.
     pub(super) fn is_reached_by(&self, step: &Witness<'_>) -> bool {
-        let Self::Unreached(probe, first) = self else { return false };
-        let is_reached = (probe.witnessed)(step);
+        let Self::Unreached(is_sought, first) = self else { return false };
+        let is_reached = is_sought(step);
         if is_reached {
             _ = first.set((*step.before, Action::At(step.server, step.input)));
         }

@@ -2,17 +2,18 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Instant;
 
 use model::exit::{Exit, Failure};
 use model::search::{Counterexample, Progress, Request};
 use model::system::probes::PROBES;
-use model::tell::report::{self, grouped};
+use model::tell::report;
 use model::tell::saved::Saved;
 use model::tell::words;
 use serde_json::json;
 
 use crate::cmd::names::unknown;
-use crate::cmd::progress::{line, showing, stop_on_interrupt};
+use crate::cmd::progress::{line, rate, showing, stop_on_interrupt};
 use crate::cmd::save::Place;
 use crate::cmd::{print, program};
 
@@ -26,11 +27,11 @@ pub(super) fn run(name: &str, request: &Request, place: &Place, as_json: bool) -
     let mut scopes: Vec<_> = request.scopes.iter().enumerate().collect();
     scopes.sort_by_key(|(_, scope)| !scope.probes.contains(&name));
     let visited = || progress.searches.iter().map(|it| it.distinct.load(Ordering::Relaxed)).sum();
-    let mut incomplete = None;
+    let (mut incomplete, begun) = (None, Instant::now());
     let found = showing(
         &line(),
         &progress.stop,
-        || format!("{} state sets", grouped(visited())),
+        || rate(visited(), "state sets", begun.elapsed()),
         || {
             scopes.iter().find_map(|&(index, scope)| {
                 let run = model_checker::internal::reach(probe, (request, index), &progress);
@@ -52,7 +53,7 @@ pub(super) fn run(name: &str, request: &Request, place: &Place, as_json: bool) -
             Exit::Incomplete,
             format!("'{name}' was not reached so far. Scope {scope} is not complete: {reason}.\n"),
         ),
-        (None, None) => (Exit::NotReached, format!("No run within these bounds reaches '{name}'.\n")),
+        (None, None) => (Exit::NotReached, format!("No trace within these bounds reaches '{name}'.\n")),
     };
     let object = json!({
         "schema": 1,

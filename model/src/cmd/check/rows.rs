@@ -14,13 +14,13 @@ use crate::cmd::progress::columns;
 
 /// The two words of the table that a newcomer cannot know.
 const KEY: &str = "A scope is a small cluster with bounds, such as 3 servers, 2 views (ballots)\n\
-                   and 2 slots of the log. The check visits all its states, in sets of many.\n\n";
+                   and 2 slots of the log. The check covers every reachable state, a set at a time.\n\n";
 
 const STATERIGHTS_SHARE: &str =
-    "  stateright supplied the queue and the paths; we formed and judged the sets.\n";
+    "  stateright ran the search, over sets of states that Leasehold forms and checks.\n";
 
 /// The topic of the scopes that a check without refinement adds.
-const HARM: &str = "In place of refinement: longer runs to harm";
+const HARM: &str = "Larger scopes, in place of refinement";
 
 /// What has a row.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -136,7 +136,7 @@ impl Rows {
             return own;
         };
         format!(
-            "{own}  As an independent opinion, stateright's checker counted {} states,\n  exactly as many as our own search.\n",
+            "{own}  As a cross-check, stateright's checker counted {} states,\n  exactly as many as Leasehold's search.\n",
             grouped(states)
         )
     }
@@ -163,10 +163,10 @@ impl Group {
                 );
                 let is_central = scope::topics().next().is_some_and(|(first, _)| first == topic);
                 let who = match self.by_stateright {
-                    0 => "Our own search exhausted these scopes".into(),
+                    0 => "Leasehold's search exhausted these scopes".into(),
                     all if all == scopes => "stateright's checker exhausted these scopes".into(),
                     some => format!(
-                        "stateright's checker exhausted {some} of these scopes, and our own search the rest"
+                        "stateright's checker exhausted {some} of these scopes, and Leasehold's search the rest"
                     ),
                 };
                 let verdict = format!("  {who}:\n  agreement and lease exclusivity hold in every state.\n");

@@ -38,12 +38,12 @@ pub(super) fn verdict(outcomes: &[Outcome], by_stateright: usize) -> String {
         );
     }
     let search = match by_stateright {
-        0 => "our own, in all scopes.".into(),
+        0 => "Leasehold's own search explored all scopes.".into(),
         all if all == outcomes.len() => {
-            "stateright's checker, over sets of states that our code forms.".into()
+            "stateright searched all scopes, over Leasehold's sets of states.".into()
         }
         some => format!(
-            "stateright's checker in {some} central scopes, over sets of states that our code forms; our own search in the rest."
+            "stateright searched {some} scopes, over Leasehold's sets of states, and Leasehold's faster search the others."
         ),
     };
     text += &line("Search", &search);
@@ -65,7 +65,7 @@ fn further(asked: &[&str], outcomes: &[Outcome]) -> Vec<String> {
     let safety = match safety.len() {
         0 => None,
         1 | 2 => Some(safety.join(" and ")),
-        many => Some(format!("{many} other safety properties")),
+        many => Some(format!("{many} other invariants")),
     };
     let refinement = asked.contains(&REFINEMENT).then(|| "refinement of the proved protocol".into());
     let progress = asked
@@ -77,21 +77,22 @@ fn further(asked: &[&str], outcomes: &[Outcome]) -> Vec<String> {
 /// How small the scopes are, and in how many of them each of these central properties was at stake.
 fn bounds(central: &[&str], outcomes: &[Outcome]) -> String {
     let most = |bound: fn(&Scope) -> u8| outcomes.iter().map(|it| bound(&it.scope)).max().unwrap_or(0);
-    let stakes =
-        AT_STAKE.into_iter().zip(["values", "leases"]).filter(|(stake, _)| central.contains(&stake.1)).map(
-            |(stake, rivals)| {
-                let count =
-                    outcomes.iter().filter(|it| it.exercised.contains(&stake) && it.tests(stake.1)).count();
-                format!("for {rivals} in {}", grouped(count))
-            },
-        );
-    let stakes = stakes.collect::<Vec<_>>().join(" and ");
+    let tested = AT_STAKE.into_iter().filter(|stake| central.contains(&stake.1)).map(|stake| {
+        let count = outcomes.iter().filter(|it| it.exercised.contains(&stake) && it.tests(stake.1)).count();
+        (grouped(count), stake.1)
+    });
+    let stakes = match &tested.collect::<Vec<_>>()[..] {
+        [] => String::new(),
+        [(count, only)] => format!(" {count} scopes put {only} to the test."),
+        [(count, first), (others, second), ..] => {
+            format!(" {count} scopes put {first} to the test, and {others} {second}.")
+        }
+    };
     format!(
-        "scopes are small, with at most {} servers, {} views and {} slots.{}",
+        "scopes are small, with at most {} servers, {} views and {} slots.{stakes}",
         most(|it| it.servers),
         most(|it| it.views),
         most(|it| it.slots),
-        if stakes.is_empty() { stakes } else { format!(" Leaders can compete {stakes} of them.") }
     )
 }
 
@@ -118,8 +119,8 @@ pub(super) fn skipped_probes(probes: &[&str]) -> String {
 pub(super) fn triples(outcomes: &[Outcome]) -> String {
     let gaps = generated::planned().iter().filter(|scope| generated::gap(scope.name).is_some());
     format!(
-        "Covered:    {} triples of features, and {} cases of one twice.\n            \
-         With three voters: {} triples.\n\
+        "Covered:    {} combinations of three features, and {} with one feature twice.\n            \
+         With three voters: {} combinations.\n\
          Left out:   {} generated scopes; model/tables/generated.md says why.\n",
         share(&Coverage::of_size(3, &passed(outcomes))),
         share(&Coverage::of_repeats(&passed(outcomes))),
@@ -131,7 +132,7 @@ pub(super) fn triples(outcomes: &[Outcome]) -> String {
 /// What `check --deep` has covered. The rows of the scopes that were `given_up` say why.
 pub(super) fn fours(outcomes: &[Outcome], given_up: usize) -> String {
     format!(
-        "Covered:    {} sets of four features.\n\
+        "Covered:    {} combinations of four features.\n\
          Left out:   {} generated scopes above, which were too large or missed a probe.\n",
         share(&Coverage::of_size(4, &passed(outcomes))),
         grouped(given_up),

@@ -4,11 +4,12 @@
 
 use std::collections::{HashMap, HashSet};
 
-use spec::{ServerId, Slot};
+use spec::ServerId;
 
-use super::{CRASH, Drawing, FAINT, LEFT_MARGIN, ROW_HEIGHT, TIME, writes};
+use super::chart::{Chosen, writes};
+use super::{CRASH, Drawing, FAINT, LEFT_MARGIN, ROW_HEIGHT, TIME};
 use crate::scope::Scope;
-use crate::state::{Choice, Ghost};
+use crate::state::Ghost;
 use crate::step::{Event, Input};
 use crate::system::System;
 use crate::system::liveness::{Happened, Lasso, Network};
@@ -17,9 +18,6 @@ use crate::tell::words;
 
 /// A part with more events than this is folded.
 const UNFOLDED_MAX: usize = 12;
-
-/// A value that an event chooses: its slot, the value, and what was chosen there before.
-type Chosen = (Slot, Choice, Option<Choice>);
 
 /// An event with what it chooses.
 type Step<'a> = (&'a Happened, Vec<Chosen>);
@@ -131,12 +129,10 @@ impl Drawing {
                 }
                 _ => self.event(event.server, row, &lasso::at_server(scope, event)),
             }
-            if writes(event.input, &event.local.effects) {
+            if writes(event.input == Input::Flush, &event.local.effects) {
                 self.disk(event.server, row);
             }
-            for &(slot, value, former) in chosen {
-                self.chosen((event.server, row), (slot, value), former);
-            }
+            chosen.iter().for_each(|&it| self.chosen((event.server, row), it));
             sent_in.extend(event.local.sent.iter().map(|&sent| (sent, row)));
             for effect in &event.local.effects {
                 let (spec::Effect::Send { to, message, .. }, Some(network)) = (effect, network) else {

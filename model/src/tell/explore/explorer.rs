@@ -5,65 +5,40 @@
 //! visits, which is too slow for a whole scope. So *Run to completion* starts stateright's breadth-first checker instead, and a
 //! property is shown as holding only when that has visited every state.
 
-use std::fmt::Debug;
-use std::hash::{BuildHasher, Hash, RandomState};
-use std::io::{ErrorKind, Read, Write};
-use std::net::{Ipv4Addr, SocketAddr, TcpStream};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+use std::net::SocketAddr;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Once, OnceLock};
 use std::thread;
-use std::time::Duration;
 
 use model_checker::internal::is_skipped;
 use serde_json::{Value, json};
-use stateright::Model;
 
-use super::system::HAS_LOOPBACK_NETWORK;
+use super::ui::{Explanation, Listed, Selected, Trace, ask, json, path_in, start};
 use super::walk::link;
-use super::{Error, broken, listen, narrated};
+use super::{Error, Words, broken};
 use crate::search::{self, Engine, Outcome, Progress, Request};
+use crate::state::State;
 use crate::system::properties::{PROPERTIES, can_fail};
 use crate::system::{Action, System};
-use crate::tell::html::escaped;
 use crate::tell::replay::Run;
 use crate::tell::report::sentence;
 use crate::tell::why::{Steps, why};
-use crate::tell::{itf, notation, violations};
+use crate::tell::{diagram, itf, notation, standing, violations, words};
 use crate::variants::Description;
 
 /// The memory that *Run to completion* may take.
 const MEMORY_BYTES_MAX: usize = 4 << 30;
 
-/// Replacements in the Explorer's page. Its list of steps begins with two entries that are not steps, so the list is
-/// renumbered to match our explanations. The diagram shrinks to fit beside the list.
-const LAYOUT: (&str, &str) = (
-    r#"<ol class="path-list""#,
-    r#"<style>
-.path-list li:first-child { list-style: none }
-.main-flex-right { min-width: 0; flex-grow: 4 }
-svg.diagram { max-width: 100%; height: auto }
-a.is-ignored:after { content: none }
-.told { font-family: sans-serif; white-space: pre-wrap; margin: 0 0 0.6em }
-.told ul { margin: 0.2em 0 }
-</style><ol start="-1" class="path-list""#,
-);
-
-/// The Explorer says this of every action without a next state. Each is given its true reason instead.
-const IGNORED: (&str, &str) = ("Action ignored by model", "The search does not follow this step");
-
-/// The Explorer says this of every property without a verdict, also while no search runs.
-const SEARCHING: (&str, &str) = ("🔎 Searching: ", "No verdict yet: ");
-
-/// The run for a stateright path: the index of the initial state, then each action's index among those offered. As in the
-/// Explorer, an action that the model ignores leaves the state unchanged; an invalid path shows no steps on the page.
+/// The run for a stateright path, as far as its steps are possible. A path has the index of the initial state, and then each action's index
+/// among those offered.
 fn run_of(system: &System, path: &str) -> Run {
     let mut state = system.initial_state();
     let mut run = Run::new();
     for place in path.split('/').skip(1) {
-        let actions = system.actions(&state);
-        let Some(&action) = place.parse().ok().and_then(|place: usize| actions.get(place)) else { break };
-        run.push((state, Some(action)));
-        state = system.next_state(&state, action).unwrap_or(state);
+        let action = place.parse().ok().and_then(|place: usize| system.actions(&state).get(place).copied());
+        let Some(next) = action.and_then(|action| system.next_state(&state, action)) else { break };
+        run.push((std::mem::replace(&mut state, next), action));
     }
     run.push((state, None));
     run
@@ -91,8 +66,8 @@ impl Behind {
     /// # Errors
     /// If no address can be bound.
     pub(super) fn start(request: Request, judge: &System, run: &Steps) -> Result<Self, Error> {
-        let address =
-            start(narrated(System::new(&request.scopes[0], request.variant, request.reductions).into()))?;
+        let model = System::new(&request.scopes[0], request.variant, request.reductions).into();
+        let address = start(Words::narrate(model, false))?;
         let request = Request { all: true, memory_bytes: Some(MEMORY_BYTES_MAX), ..request };
         let completion = Completion {
             request,
@@ -110,14 +85,15 @@ impl Behind {
             self.run_to_completion();
             return Ok((200, Vec::new()));
         }
+        if let Some(path) = path_in(url, "/.trace") {
+            return Ok((200, json(&trace(judge, path))));
+        } else if let Some(path) = path_in(url, "/.step") {
+            return Ok((200, json(&selected(judge, path))));
+        }
         let (status, body) = ask(self.address, method, url)?;
-        let body = match (serde_json::from_slice(&body), url.strip_prefix("/.states")) {
-            (Ok(steps), Some(path)) => checked_steps(judge, path, steps).to_string().into(),
-            (Ok(view), None) => self.status(judge, view).to_string().into(),
-            (Err(_), _) if url == "/" => laid_out(&body),
-            (Err(_), _) if url == "/app.js" => {
-                String::from_utf8_lossy(&body).replace(SEARCHING.0, SEARCHING.1).into()
-            }
+        let body = match (serde_json::from_slice(&body), path_in(url, "/.states")) {
+            (Ok(steps), Some(path)) => json(&checked_steps(judge, path, steps)),
+            (Ok(view), None) => json(&self.status(judge, view)),
             (Err(_), _) => body,
         };
         Ok((status, body))
@@ -188,104 +164,83 @@ fn path(system: &System, run: &Steps) -> String {
     format!("0/{}", link(system, run).replace('.', "/")).trim_end_matches('/').into()
 }
 
-/// Starts stateright's own server of a model, and returns its address.
-pub(super) fn start<M>(model: M) -> Result<SocketAddr, Error>
-where
-    M: Model<
-            Action: Debug + Send + Sync + Clone + PartialEq,
-            State: Debug + Hash + Send + Sync + Clone + PartialEq,
-        > + Send
-        + Sync
-        + 'static,
-{
-    let address = spare()?;
-    let explorer = thread::spawn(move || drop(model.checker().serve(address)));
-    while let Err(error) = TcpStream::connect(address) {
-        if explorer.is_finished() {
-            return Err(Error::Address(address, error));
+/// What tells a state from all others.
+fn fingerprint(state: &State) -> String {
+    format!("{:016x}", BuildHasherDefault::<DefaultHasher>::default().hash_one(state))
+}
+
+/// The check of progress would take too long for every step of a trace, so only a selected step has its verdict.
+fn trace(judge: &System, path: &str) -> Trace {
+    let (run, indices) = (run_of(judge, path), path.split('/').collect::<Vec<_>>());
+    let listed = |(at, (state, _)): (usize, &(State, Option<Action>))| {
+        let action = at.checked_sub(1).and_then(|before| run[before].1);
+        Listed {
+            action_index: indices[at].parse().unwrap_or(0),
+            action: action.map_or("the initial state".into(), |it| words::act_in(&judge.scope, &it.into())),
+            state: fingerprint(state),
+            properties: properties(&violations::of_safety(judge, state), &indices[..=at].join("/")),
         }
-        thread::sleep(Duration::from_millis(5));
+    };
+    Trace { steps: run.iter().enumerate().map(listed).collect(), picture: diagram::picture(judge, &run) }
+}
+
+fn selected(judge: &System, path: &str) -> Selected {
+    let run = run_of(judge, path);
+    let (broken, last) = (broken(judge, &run), &run[run.len() - 1].0);
+    let violation = |name: &&str| {
+        let place = if violations::is_ahead(judge, name, last) { "later on" } else { "in this state" };
+        (violations::called(name).into(), place, sentence(&why(judge, name, &run)))
+    };
+    let steps = run
+        .array_windows()
+        .filter_map(|[(before, action), (after, _)]| Some(words::step(judge, before, (*action)?, after)));
+    let (steps, scope) = (steps.collect::<Vec<_>>(), notation::as_started(judge));
+    let state = standing::state(judge, last);
+    let variant = |Description { name, deviation, rule, .. }: &Description| {
+        format!("Variant {name}: {deviation}. What it changes: {rule}.")
+    };
+    let violations: Vec<_> = broken.iter().map(violation).collect();
+    let shown = steps.iter().flatten().chain(violations.iter().map(|(.., why)| why)).chain([&state]);
+    let key = notation::key(&scope, &shown.map(String::as_str).collect::<Vec<_>>().join("\n"));
+    let explanation = Explanation {
+        violations,
+        step: steps.last().map(|lines| (steps.len(), lines.clone())),
+        notes: judge.followed().map(variant).into_iter().collect(),
+        key: [format!("Bounds: {}.", scope.bounds())].into_iter().chain(key).collect(),
+    };
+    Selected {
+        explanation: explanation.html(),
+        state,
+        complete: Some(itf::complete(judge, last)),
+        properties: properties(&broken, path),
     }
-    Ok(address)
 }
 
-/// The Explorer's page, with our replacements.
-pub(super) fn laid_out(page: &[u8]) -> Vec<u8> {
-    String::from_utf8_lossy(page).replace(LAYOUT.0, LAYOUT.1).replace(IGNORED.0, IGNORED.1).into()
-}
-
-/// An address for stateright's own server, which cannot choose one. That server checks no header, so its address is a random one of
-/// the loopback network, which no other site can guess.
-fn spare() -> Result<SocketAddr, Error> {
-    let [first, second, third, ..] = RandomState::new().hash_one(()).to_le_bytes();
-    let hidden = Ipv4Addr::new(127, first.clamp(1, 254), second, third);
-    let any = SocketAddr::from((if HAS_LOOPBACK_NETWORK { hidden } else { Ipv4Addr::LOCALHOST }, 0));
-    listen(any)?.local_addr().map_err(|error| Error::Address(any, error))
-}
-
-/// Sends a request to stateright's server. Returns the status and the body.
-pub(super) fn ask(server: SocketAddr, method: &str, url: &str) -> std::io::Result<(u16, Vec<u8>)> {
-    let mut stream = TcpStream::connect(server)?;
-    // In HTTP/1.0 the response ends when the connection closes.
-    write!(stream, "{method} {url} HTTP/1.0\r\n\r\n")?;
-    let mut answer = Vec::new();
-    stream.read_to_end(&mut answer)?;
-    let head = answer.windows(4).position(|end| end == b"\r\n\r\n").ok_or(ErrorKind::UnexpectedEof)?;
-    let body = answer.split_off(head + 4);
-    let status = String::from_utf8_lossy(&answer).split(' ').nth(1).and_then(|status| status.parse().ok());
-    Ok((status.ok_or(ErrorKind::InvalidData)?, body))
-}
-
-/// The steps that are offered after `path`, each with the properties that it breaks.
+/// The steps that are offered after `path`, each with the properties that it violates.
 fn checked_steps(judge: &System, path: &str, mut steps: Value) -> Value {
-    for step in steps.as_array_mut().into_iter().flatten() {
-        let path = format!("{path}/{}", step["actionIndex"]);
-        let path = path.trim_start_matches('/');
-        let run = run_of(judge, path);
-        let broken = broken(judge, &run);
-        step["properties"] = properties(&broken, path).into();
-        if let Some(svg) = step["svg"].as_str() {
-            step["svg"] = explained(judge, &broken, &run, svg).into();
-        }
-        match (&run[..], step["action"].as_str()) {
-            ([.., (last, _)], _) if step.get("state").is_some() => {
-                step["state"] = itf::complete(judge, last).into();
-            }
-            ([.., (before, Some(action)), _], Some(words)) => {
-                let is_beyond = matches!(*action, Action::At(server, input) if judge.local(before, server, input).outside);
-                let reason = if is_beyond { "leads beyond the scope's bounds" } else { "changes nothing" };
-                step["action"] = format!("{words} ({reason})").into();
-            }
-            _ => {}
+    let (before, _) = run_of(judge, path).pop().expect("a run has a state");
+    if path.is_empty() {
+        steps[0]["properties"] = properties(&violations::of(judge, &before), "0").into();
+        return steps;
+    }
+    let actions = judge.actions(&before);
+    for (index, (step, action)) in steps.as_array_mut().into_iter().flatten().zip(actions).enumerate() {
+        let next = judge.next_state(&before, action);
+        let violated = next.map(|next| violations::of(judge, &next)).unwrap_or_default();
+        step["properties"] = properties(&violated, &format!("{path}/{index}")).into();
+        if let Some(next) = next {
+            step["state"] = fingerprint(&next).into();
+        } else if let Some(words) = step["action"].as_str() {
+            let is_beyond =
+                matches!(action, Action::At(server, input) if judge.local(&before, server, input).outside);
+            let reason = if is_beyond { "leads beyond the scope's bounds" } else { "changes nothing" };
+            step["action"] = format!("{words} ({reason})").into();
         }
     }
     steps
 }
 
-/// Broken properties in the page's format, with the path to a violating state.
-fn properties(broken: &[&str], path: &str) -> Vec<Value> {
-    broken.iter().map(|name| json!(["Always", violations::called(name), path])).collect()
-}
-
-/// A state's diagram, below what it breaks and the key to the notation. The long account of a failure of progress comes last.
-fn explained(system: &System, broken: &[&str], run: &Steps, svg: &str) -> String {
-    let paragraph = |html: &str| format!("<p class='told'>{html}</p>");
-    let (mut above, mut below) = (String::new(), String::new());
-    if let Some(Description { name, deviation, rule, .. }) = system.followed() {
-        above += &paragraph(&escaped(&format!("Variant {name}: {deviation}. What it changes: {rule}.")));
-    }
-    for name in broken {
-        let why = escaped(&sentence(&why(system, name, run)));
-        let (first, rest) = why.split_once('\n').unwrap_or((&why, ""));
-        let is_ahead = run.last().is_some_and(|(last, _)| violations::is_ahead(system, name, last));
-        let place = if is_ahead { "in a run from this state" } else { "in this state" };
-        above += &paragraph(&format!("⚠️ Broken {place}: <b>{}</b>. {first}", violations::called(name)));
-        below += &paragraph(rest);
-    }
-    let scope = notation::as_started(system);
-    let notes = [format!("Bounds: {}.", scope.bounds())].into_iter().chain(notation::key(&scope, svg));
-    let key: String = notes.map(|note| format!("<li>{}</li>", escaped(&note))).collect();
-    format!(
-        "{above}<details class='told'><summary>How the run starts, and how to read it</summary><ul>{key}</ul></details>{svg}{below}"
-    )
+/// Violated properties in the page's format, with the path to a violating state.
+fn properties(violated: &[&str], path: &str) -> Vec<Value> {
+    violated.iter().map(|name| json!(["Always", violations::called(name), path])).collect()
 }

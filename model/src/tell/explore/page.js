@@ -23,9 +23,11 @@ const ask = data.table ? world(data.table).ask : data.recorded ? recorded(data.r
 
 // Where the page is and what is there; how often it was asked for a place; what is to be said once the next one is shown.
 let here, place, asked = 0, afterwards = null;
+// The stop of the tour whose answer has been shown.
+let answered = null;
 const numbers = (run) => (run ?? "").split(".").filter((step) => step);
 const read = () => {
-  const [, variant, scope, run, at, tour] = (data.recorded && location.hash.length <= 2 ? stopAt(0) : location.hash).split("/");
+  const [, variant, scope, run, at, tour] = (offline && data.tour && location.hash.length <= 2 ? stopAt(0) : location.hash).split("/");
   const steps = numbers(run);
   return {
     variant: variant || data.first.variant, scope: scope ?? (variant ? "" : data.first.scope), tour: tour === "tour",
@@ -42,7 +44,7 @@ const show = async () => {
   document.body.setAttribute("aria-busy", "true");
   try {
     if (!wanted.named) {
-      nothing("Searching for the shortest run that shows it …", "");
+      nothing("Searching for the shortest counterexample …", "");
       const { run, turn, ...world } = await ask("open", wanted);
       if (mine === asked) location.replace(address({ ...world, tour: wanted.tour }, numbers(run), wanted.tour ? turn : undefined));
       return;
@@ -80,10 +82,10 @@ const judge = (broken, otherwise) => {
     const [first, ...parts] = why.split(/\n(?! )/);
     const part = (text) => {
       const [heading, ...lines] = text.split("\n");
-      return make("details", { open: !heading.startsWith("The way in") }, make("summary", {}, heading.replace(/:$/, "")),
+      return make("details", { open: !heading.startsWith("Before the cycle") }, make("summary", {}, heading.replace(/:$/, "")),
         make("ul", {}, ...lines.map((line) => make("li", {}, line.trim()))));
     };
-    return make("div", {}, make("p", {}, make("strong", {}, `Broken ${ahead ? "in a run from here" : "here"}: ${called(name)}. `), first, " ", make("span", { className: "faint" }, `What must hold: ${says}`)),
+    return make("div", {}, make("p", {}, make("strong", {}, `Violated ${ahead ? "later on" : "here"}: ${called(name)}. `), first, " ", says && make("span", { className: "faint" }, `What must hold: ${says}`)),
       ...parts.map(part));
   };
   element("verdict").className = seen.length ? "broken" : "";
@@ -98,15 +100,15 @@ const render = () => {
   // A question comes before its answer.
   const steps = asks ? place.steps.slice(0, place.at) : place.steps;
   element("story").textContent = about.story ? capital(about.story) : "This build's rules";
-  element("source").textContent = about.story ? `${here.variant} · seen in: ${about.source}${about.harmless ? ` · harmless: ${about.harmless}` : ""}` : `Scope ${about.scope}: ${about.purpose || about.bounds}`;
+  element("source").textContent = about.subtitle ?? (about.story ? `${here.variant} · seen in: ${about.source}${about.harmless ? ` · harmless: ${about.harmless}` : ""}` : `Scope ${about.scope}: ${about.purpose || about.bounds}`);
   document.title = `${element("story").textContent} – Leasehold`;
-  const sound = place.broken.length ? "Only refinement is broken in this state." : about.unchecked ? `Nothing that is checked is broken in this state. ${about.unchecked}` : "Nothing is broken in this state.";
+  const sound = place.broken.length ? "Only refinement is violated in this state." : `No checked property is violated in this state. ${about.unchecked ?? ""}`;
   judge(place.broken, place.at === 0 ? "Nothing has happened yet." : sound);
   element("where").textContent = asks ? `${count(place.at, "step")} so far` : `${place.at} of ${count(steps.length, "step")}`;
   element("back").disabled = place.at === 0;
   element("forward").disabled = place.at === place.steps.length;
   element("about").hidden = asks;
-  element("questions").hidden = asks || Boolean(data.recorded && !about.story);
+  element("questions").hidden = asks || Boolean(data.recorded && !about.rule);
   element("steps").replaceChildren(row({ words: "the beginning", more: [] }, 0), ...steps.map((step, at) => row(step, at + 1)));
   draw();
   element("servers").replaceChildren(...place.servers.map(card), ...clocks());
@@ -114,33 +116,38 @@ const render = () => {
   element("property").replaceChildren(...about.properties.map(({ name, property }) => make("option", { value: property }, called(name))));
   const wanted = about.properties.find(({ name, property }) => String(property) === chosen) ?? about.properties.find(({ name }) => name === about.falls);
   if (wanted) element("property").value = wanted.property;
-  element("setting").textContent = about.setting.join(" ");
+  element("setting").textContent = asks ? "" : about.setting.join(" "); // It may name the quorums that a question asks for.
   element("ask-meant").hidden = !about.story;
   links();
 };
 
 // The tour's words about the place; whether its question is still open.
 const guide = () => {
-  const stop = here.tour ? data.tour.findIndex(({ variant }) => variant === here.variant) : -1;
+  const stop = here.tour && data.tour ? data.tour.findIndex(({ variant }) => variant === here.variant) : -1;
   element("tour").hidden = stop < 0;
+  element("onward").replaceChildren();
   if (stop < 0) return false;
-  const { title, before, question, answer } = data.tour[stop], asks = place.at < place.steps.length, next = data.tour[stop + 1];
+  answered = answered === stop || place.at === place.steps.length ? stop : null;
+  const { title, before, question, answer } = data.tour[stop], asks = answered !== stop, next = data.tour[stop + 1];
   const on = next ? make("button", { onclick: () => tour(stop + 1) }, `Next: ${next.title} →`)
     : offline ? make("p", { className: "faint" }, "That was the tour. For the other bugs, and to take steps of your own, run ", make("code", {}, "cargo run -p model -- explore"), ".")
       : make("button", { onclick: () => element("choose").click() }, "That was the tour. Choose another bug");
   element("tour").replaceChildren(make("p", { className: "faint" }, `Tour, ${stop + 1} of ${data.tour.length}: ${title}`),
     ...(asks ? [make("p", {}, before), make("p", { className: "asked" }, question), make("button", { onclick: () => walk(here.steps.length) }, "Show what would happen")]
-      : [make("p", { className: "asked" }, question), make("p", {}, answer), on]));
+      : [make("p", { className: "asked" }, question), make("p", {}, answer)]));
+  if (!asks) element("onward").append(on);
   return asks;
 };
 const stopAt = (stop) => `#/${data.tour[stop].variant}/${data.tour[stop].scope}///tour`;
-const tour = (stop) => { location.hash = stopAt(stop); };
+const tour = (stop) => {
+  answered = null;
+  location.hash = stopAt(stop);
+  scrollTo(0, 0);
+};
 
 const links = () => {
-  const { variant, scope, steps, at } = here;
-  const known = steps.slice(0, at).every((step) => !step.startsWith("x"));
-  const path = ["0", ...(known ? steps.slice(0, at) : [])].join("/");
-  element("links").textContent = `${capital(place.about.bounds)}.`;
+  const { variant, scope } = here, path = ["0", ...numbers(place.explorer)].join("/");
+  element("links").textContent = place.about.bounds ? `Bounds: ${place.about.bounds}.` : "";
   element("explorer").href = `/stateright?variant=${variant}&scope=${scope}#/steps/${path}`;
   element("explorer").hidden = offline;
 };
@@ -166,7 +173,7 @@ const row = ({ words, more }, at) => {
 // The lanes beside the words: who sent what to whom, who holds a lease, and who has granted one.
 const draw = () => {
   if (!place) return;
-  const svg = element("lanes"), rows = [...element("steps").children], servers = place.servers.length;
+  const svg = element("lanes"), rows = [...element("steps").children], lanes = place.bars[0].lease, servers = lanes.length;
   const gap = Math.min(56, Math.max(30, element("run").clientWidth / 12)), width = gap * servers;
   element("run").style.setProperty("--lanes", `${width}px`);
   const x = (server) => gap * (server + 0.5) + 4, y = (at) => rows[at].offsetTop + 17;
@@ -183,7 +190,7 @@ const draw = () => {
   const hatch = shape("pattern", "", 0, { id: "hatch", width: 5, height: 5, patternUnits: "userSpaceOnUse", patternTransform: "rotate(45)" });
   hatch.append(shape("line", "stripe", 0, { x1: 0, y1: 0, x2: 0, y2: 5 }));
   const line = (kind, at, x1, y1, x2, y2) => shape("line", kind, at, { x1, y1, x2, y2 });
-  place.servers.forEach((_, server) => {
+  lanes.forEach((_, server) => {
     line("life", 0, x(server), y(0) + 10, x(server), bottom);
     shape("text", "", 0, { x: x(server), y: y(0) + 4 }, `${server}`);
   });
@@ -200,7 +207,7 @@ const draw = () => {
     const at = index + 1, to = y(at);
     if (kind === "time") line("tick", at, 2, to, width + 2, to);
     else if (kind === "deliver" || kind === "lose") {
-      const begin = sent ? y(sent) : y(0) + 10, lost = kind === "lose";
+      const begin = sent ? y(sent) : sent === 0 ? y(0) + 10 : to, lost = kind === "lose";
       const long = Math.hypot(x(server) - x(from), to - begin) || 1, share = lost ? 0.6 : 1 - 5 / long;
       const [endX, endY] = [x(from) + (x(server) - x(from)) * share, begin + (to - begin) * share];
       line(lost ? "arrow lost" : "arrow", at, x(from), begin, endX, endY);
@@ -230,9 +237,9 @@ const offer = (step) => {
   return make("span", { className: kind }, button, lose);
 };
 
-const card = ({ is, idle }, server) => {
+const card = ({ name, is, idle }, server) => {
   const next = place.next.filter((step) => step.server === server);
-  return make("section", { className: "card" }, make("h3", {}, `Server ${server}`),
+  return make("section", { className: "card" }, make("h3", {}, capital(name ?? `server ${server}`)),
     make("ul", {}, ...is.map((line) => make("li", {}, line))),
     make("div", { className: "next" }, ...next.map(offer)),
     idle ? make("p", { className: "faint" }, `${count(idle, "more message")} on the way would change nothing now, or lead beyond the bounds.`) : null);
@@ -253,11 +260,11 @@ const find = async () => {
     const { run, distinct, steps, complete } = await ask("find", from, `&property=${element("property").value}`);
     if (from !== here) return;
     const added = numbers(run), whole = [...from.steps.slice(0, from.at), ...added];
-    if (run === "") say("It is broken here already.");
+    if (run === "") say("It is violated here already.");
     else if (run) {
       afterwards = () => say(`It takes ${count(added.length, "step")}, which are shown above. `, make("a", { href: address(from, whole, from.at) }, "Back to where you asked"));
       go(whole);
-    } else if (complete) say(`There is no way: each of the ${count(distinct, "state")} that can be reached from here, within the bounds of this scope, was looked at.`);
+    } else if (complete) say(`There is none: all ${count(distinct, "state")} that are reachable from here within the bounds were checked.`);
     else say(`Not within ${count(steps, "step")} from here: ${count(distinct, "state")} were looked at, and then the time was up.`);
   } catch (error) { say(`That cannot be answered: ${error.message}.`); } finally { element("find").disabled = false; }
 };
@@ -270,9 +277,9 @@ const compare = async () => {
     if (from !== here) return;
     const told = differ.map(({ step, words, rule, here: is, meant, reason, does }) => make("li", {}, `Step ${step}, ${words}: `, ...(rule
       ? ["the rule ", make("code", {}, rule), " answers ", make("b", {}, `‘${meant}’`), ` and not ‘${is}’. `, make("span", { className: "faint" }, reason)]
-      : ["under this build's rules, ", make("b", {}, does.length ? `it ${does.join(", ")}` : "nothing comes of it"), `. What differs here: ${place.about.rule}.`])));
+      : [make("b", {}, does.length ? `it ${does.join(", ")}` : "nothing comes of it"), `. What the variant changes: ${place.about.rule}.`])));
     answer.replaceChildren(
-      make("p", {}, differ.length ? "Under this build's rules:" : ends ? "" : "None: under this build's rules, every step up to here is possible and has the same result."),
+      make("p", {}, differ.length ? "Without the variant:" : ends ? "" : "None: under this build's rules, every step up to here is possible and has the same result."),
       make("ul", {}, ...told),
       ends ? make("p", {}, `So step ${ends.step} cannot happen any more: ${ends.words}.`) : "");
   } catch (error) { answer.replaceChildren(make("p", {}, `That cannot be answered: ${error.message}.`)); }
@@ -283,7 +290,7 @@ const menu = () => {
   const fits = ({ name, story, source, falls }) => wanted.every((word) => `${name} ${story} ${source} ${called(falls)}`.toLowerCase().includes(word));
   const item = ({ name, story, source, falls }) => {
     const made = make("a", { href: `#/${name}`, onclick: () => element("menu").close() }, capital(story),
-      make("small", {}, `${name} · ${source} · ${falls ? `breaks: ${called(falls)}` : "harmless"}`));
+      make("small", {}, `${name} · ${source} · ${falls ? `violates: ${called(falls)}` : "harmless"}`));
     if (name === here?.variant) made.setAttribute("aria-current", "true");
     return made;
   };
@@ -299,7 +306,7 @@ element("meant").onclick = compare;
 element("choices").hidden = offline;
 if (data.recorded) {
   element("ask-way").hidden = true;
-  element("servers-heading").textContent = "The servers now";
+  element("servers-heading").textContent = "The state now";
 }
 element("begin").onclick = () => tour(0);
 element("choose").onclick = () => { menu(); element("menu").showModal(); };

@@ -14,8 +14,11 @@ const STYLE: &str = include_str!("page.css");
 const SCRIPT: &str = include_str!("page.js");
 /// The script that stands in for the server in exported pages.
 const WORLD: &str = include_str!("world.js");
-/// The script that stands in for the server in the tour's file.
+/// The script that stands in for the server in the tour's file, and in the page of one trace.
 const RECORDED: &str = include_str!("recorded.js");
+
+/// The name of a saved trace's scope in URLs.
+pub(super) const SAVED: &str = "saved";
 
 /// The server-backed page, which opens with the given variant and scope.
 pub fn live((variant, scope): &(String, String)) -> String {
@@ -26,6 +29,13 @@ pub fn live((variant, scope): &(String, String)) -> String {
 pub fn exported((variant, scope): &(String, String), table: &Value) -> String {
     let script = format!("{WORLD}</script>\n<script>\n");
     filled(&json!({ "first": { "variant": variant, "scope": scope }, "table": table }), &script)
+}
+
+/// The offline page of one trace, which offers no other steps.
+pub(super) fn of_trace((variant, scope): &(String, String), recorded: Value) -> String {
+    let (first, runs) =
+        (json!({ "variant": variant, "scope": scope }), Value::from_iter([(variant, recorded)]));
+    filled(&json!({ "first": first, "recorded": runs }), &format!("{RECORDED}</script>\n<script>\n"))
 }
 
 /// The offline page of the tour, with the runs of its stops.

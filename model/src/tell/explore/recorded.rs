@@ -1,17 +1,18 @@
 //! A [`Recorded`] run in stateright's Explorer. To stateright it is a model with one path, whose states are the numbers of steps taken.
 
 use std::collections::BTreeMap;
-use std::fmt::{self, Write};
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 
-use stateright::{Model, Path, Property};
+use serde_json::{Value, json};
+use stateright::{Model, Property};
 
-use super::explorer::{ask, laid_out, start};
-use super::server::{HTML, JSON, is_path_of_states};
+use super::server::{HTML, JSON};
+use super::ui::{Explanation, Listed, Selected, Trace, ask, is_of_steps, json, path_in, start};
 use super::{Error, http};
-use crate::tell::html::escaped;
 use crate::tell::recorded::Recorded;
+use crate::tell::report::sentence;
+use crate::tell::violations::called;
 
 /// stateright's own server of a recorded run.
 pub struct Explorer {
@@ -26,119 +27,130 @@ impl Explorer {
     /// If no address can be bound.
     pub fn start(run: Recorded) -> Result<Self, Error> {
         let run = Arc::new(run);
-        // Leaked: the Explorer serves until the process ends.
-        let address = start(RecordedRun(
-            Arc::clone(&run),
-            format!("{}, in this run", crate::tell::violations::called(&run.property)).leak(),
-        ))?;
-        // The page names a violation only after its own search has got there.
-        ask(address, "POST", "/.runtocompletion").map_err(|error| Error::Address(address, error))?;
-        Ok(Self { address, run })
+        Ok(Self { address: start(RecordedRun(Arc::clone(&run)))?, run })
     }
 
     /// The link to the run's last state, without the server's address.
     pub fn link(&self) -> String {
-        format!("/stateright#/steps/0{}", "/0".repeat(self.run.steps.len()))
+        format!("/stateright#/steps/{}", self.whole_path())
+    }
+
+    fn whole_path(&self) -> String {
+        "0".to_owned() + &"/0".repeat(self.run.steps.len())
     }
 
     /// Serves the page until the process ends.
     pub fn serve(&self, listener: &TcpListener) {
         http::serve(listener, &|request| {
-            let (kind, method, url) = match request.url.split('?').next().unwrap_or_default() {
-                "/" | "/stateright" => (HTML, "GET", "/"),
-                url @ "/app.css" => ("text/css; charset=utf-8", "GET", url),
-                url @ ("/app.js" | "/knockout-3.5.0.js") => ("text/javascript; charset=utf-8", "GET", url),
-                url @ "/.runtocompletion" => ("text/plain", "POST", url),
-                url if url == "/.status" || is_path_of_states(url) => (JSON, "GET", url),
+            let url = request.url.split('?').next().unwrap_or_default();
+            if let Some(path) = path_in(url, "/.trace") {
+                return (200, JSON, json(&self.trace(self.taken(path))));
+            } else if let Some(path) = path_in(url, "/.step") {
+                return (200, JSON, json(&self.selected(self.taken(path))));
+            }
+            let (kind, url) = match url {
+                "/" | "/stateright" => (HTML, "/"),
+                "/app.css" => ("text/css; charset=utf-8", url),
+                "/app.js" | "/knockout-3.5.0.js" => ("text/javascript; charset=utf-8", url),
+                "/.status" => return (200, JSON, json(&self.status())),
+                "/.runtocompletion" => return (200, "text/plain", Vec::new()),
+                _ if is_of_steps(url) => (JSON, url),
                 _ => return (404, "text/plain", "there is no such page".into()),
             };
-            match ask(self.address, method, url) {
-                Ok((status, body)) if url == "/" => (status, kind, laid_out(&body)),
+            match ask(self.address, "GET", url) {
                 Ok((status, body)) => (status, kind, body),
                 Err(error) => (502, "text/plain", format!("stateright's Explorer: {error}").into()),
             }
         });
     }
-}
 
-/// With the name of its property.
-struct RecordedRun(Arc<Recorded>, &'static str);
-
-/// The page shows a state as `Debug` does.
-#[derive(Clone, PartialEq, Hash)]
-struct Position {
-    taken: usize,
-    state: String,
-}
-
-impl fmt::Debug for Position {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.state)
+    /// How many steps of a path are possible.
+    fn taken(&self, path: &str) -> usize {
+        path.split('/').skip(1).take_while(|index| *index == "0").count().min(self.run.steps.len())
     }
-}
 
-impl RecordedRun {
-    /// Each part of the state is as the latest step has left it that has touched this part.
-    fn after(&self, taken: usize) -> Position {
-        let parts: BTreeMap<_, _> = self.0.steps[..taken]
-            .iter()
-            .filter_map(|it| it.state.as_ref())
-            .map(|(name, value)| (name, value))
-            .collect();
-        let lines: Vec<_> = parts.into_iter().map(|(name, value)| format!("{name}: {value}")).collect();
-        Position {
-            taken,
-            state: format!("after step {taken} of {}\n{}", self.0.steps.len(), lines.join("\n")),
+    /// Why the state after so many steps violates the run's property, if it does.
+    fn why(&self, taken: usize) -> Option<&String> {
+        self.run.why.as_ref().filter(|_| taken == self.run.steps.len())
+    }
+
+    fn properties(&self, taken: usize) -> Vec<Value> {
+        let violated =
+            self.why(taken).map(|_| json!(["Always", called(&self.run.property), self.whole_path()]));
+        violated.into_iter().collect()
+    }
+
+    /// One run proves nothing, so no property is said to hold.
+    fn status(&self) -> Value {
+        let steps = self.run.steps.len();
+        json!({
+            "done": true, "model": "one saved trace", "properties": self.properties(steps),
+            "state_count": steps + 1, "unique_state_count": steps + 1, "max_depth": steps,
+        })
+    }
+
+    fn trace(&self, taken: usize) -> Trace {
+        let actions = self.run.steps[..taken].iter().map(|it| &*it.words[0]);
+        let listed = |(at, action): (usize, &str)| Listed {
+            action_index: 0,
+            action: action.into(),
+            state: at.to_string(),
+            properties: self.properties(at),
+        };
+        let steps = ["the initial state"].into_iter().chain(actions).enumerate().map(listed).collect();
+        Trace { steps, picture: self.run.picture(taken) }
+    }
+
+    fn selected(&self, taken: usize) -> Selected {
+        let (run, steps) = (&self.run, &self.run.steps[..taken]);
+        // Each part of the state is as the latest step has left it that has touched this part.
+        let parts: BTreeMap<_, _> =
+            steps.iter().flat_map(|it| &it.state).map(|(name, is)| (name, is)).collect();
+        let parts: Vec<_> = parts.into_iter().map(|(name, is)| format!("{name}: {is}")).collect();
+        let violation = |why: &String| (called(&run.property).into(), "in this state", sentence(why));
+        let variant =
+            run.variant.as_ref().zip(run.deviation()).map(|(name, does)| format!("Variant {name}: {does}."));
+        let end = (taken == run.steps.len() && run.why.is_none()).then(|| run.conclusion());
+        let explanation = Explanation {
+            violations: self.why(taken).map(violation).into_iter().collect(),
+            step: steps.last().map(|it| (taken, it.words.clone())),
+            notes: end.into_iter().chain(variant).collect(),
+            key: [run.setting.clone()].into_iter().chain(run.key()).collect(),
+        };
+        Selected {
+            explanation: explanation.html(),
+            state: if parts.is_empty() { run.setting.clone() } else { parts.join("\n") },
+            complete: None,
+            properties: self.properties(taken),
         }
     }
-
-    fn is_violated(&self, position: &Position) -> bool {
-        self.0.why.is_some() && position.taken == self.0.steps.len()
-    }
 }
 
+struct RecordedRun(Arc<Recorded>);
+
 impl Model for RecordedRun {
-    type State = Position;
+    type State = usize;
     type Action = usize;
 
-    fn init_states(&self) -> Vec<Position> {
-        vec![self.after(0)]
+    fn init_states(&self) -> Vec<usize> {
+        vec![0]
     }
 
-    fn actions(&self, position: &Position, actions: &mut Vec<usize>) {
-        actions.extend((position.taken < self.0.steps.len()).then_some(position.taken));
+    fn actions(&self, &taken: &usize, actions: &mut Vec<usize>) {
+        actions.extend((taken < self.0.steps.len()).then_some(taken));
     }
 
-    fn next_state(&self, _: &Position, step: usize) -> Option<Position> {
-        Some(self.after(step + 1))
+    fn next_state(&self, _: &usize, step: usize) -> Option<usize> {
+        Some(step + 1)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always(self.1, |run: &Self, it| !run.is_violated(it))]
+        vec![Property::always("the trace's property", |it: &Self, &taken| {
+            it.0.why.is_none() || taken < it.0.steps.len()
+        })]
     }
 
     fn format_action(&self, step: &usize) -> String {
         self.0.steps[*step].words[0].clone()
-    }
-
-    fn format_step(&self, _: &Position, step: usize) -> Option<String> {
-        Some(self.after(step + 1).state)
-    }
-
-    /// The page puts this beside the steps.
-    fn as_svg(&self, path: Path<Position, usize>) -> Option<String> {
-        let (run, position) = (&self.0, path.last_state());
-        let variant = run.variant.as_ref().map(|name| format!("Variant {name}."));
-        let end = (position.taken == run.steps.len())
-            .then(|| format!("{}{}", if self.is_violated(position) { "⚠️ " } else { "" }, run.conclusion()));
-        let step = position
-            .taken
-            .checked_sub(1)
-            .map(|at| format!("Step {}, {}", at + 1, run.steps[at].words.join("\n    ")));
-        let mut html = String::new();
-        for text in [end, step, variant, Some(run.setting.clone())].into_iter().flatten() {
-            let _ = write!(html, "<p class='told'>{}</p>", escaped(&text));
-        }
-        Some(html)
     }
 }

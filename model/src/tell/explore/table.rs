@@ -19,7 +19,6 @@ use crate::state::{Broken, Ghost, MessageRef, NodeRef, State, ones};
 use crate::step::Input;
 use crate::system::observer::Judged;
 use crate::system::properties::{BATCHES, NO_PANIC, PROPERTIES, RECOVERABILITY, REFINEMENT};
-use crate::system::tick::timed;
 use crate::system::{Action, System, reduction};
 use crate::tell::act::Act;
 use crate::tell::explore::walk::kind;
@@ -340,7 +339,7 @@ impl Tables {
             [node.elections, node.requests, node.crashes, node.wipes, node.damages, node.doubts],
             view(node.replica.durable().attempted),
             view(node.replica.next_view()),
-            u8::from(timed(&node)),
+            u8::from(node.timed),
             ticks.map(|ticks| ticks.map(tick)),
             says,
             passed,

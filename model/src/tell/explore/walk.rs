@@ -103,7 +103,20 @@ impl<'a> Walk<'a> {
             "broken": self.broken(at),
             "servers": servers.collect::<Vec<_>>(),
             "next": self.next(at),
+            "explorer": self.without_losses(at),
         })
+    }
+
+    /// The link to the same steps in the model, where a lost message is one that is never delivered.
+    fn without_losses(&self, at: usize) -> String {
+        let mut state = self.system.initial_state();
+        let actions = self.run(at).into_iter().filter_map(|(_, action)| action);
+        // A step that only sends a lost message again changes nothing there.
+        let again = actions.filter_map(|action| {
+            let next = self.system.next_state(&state, action)?;
+            Some((std::mem::replace(&mut state, next), Some(action)))
+        });
+        link(self.system, &again.collect::<Run>())
     }
 
     /// The lease holders, and the recipient of each server's grant.
@@ -116,7 +129,7 @@ impl<'a> Walk<'a> {
     }
 
     /// The properties that this state breaks. Refinement comes last, so that users see any other violation first.
-    fn broken(&self, at: usize) -> Vec<Value> {
+    pub(super) fn broken(&self, at: usize) -> Vec<Value> {
         let run = self.run(at);
         let mut names = broken(self.system, &run);
         names.sort_by_key(|&name| name == REFINEMENT);

@@ -210,13 +210,18 @@ const world = (table) => {
   };
   const answers = {
     open: async () => {
-      const falls = about.properties.find((property) => property.name === about.falls);
-      return { ...name, run: falls ? (await search(first, falls.property)).run ?? "" : "" };
+      let state = first;
+      const take = (words) => {
+        const { step, after } = options(state).find((option) => whole(option) === words);
+        state = after;
+        return step;
+      };
+      return { ...name, run: known.steps.map(take).join(".") };
     },
     place: async (wanted) => place(wanted),
     find: async ({ steps, at }, more) => search(walk(steps).states[at], Number(more.split("=")[1])),
     meant: async (wanted) => {
-      if (!same(place(wanted).steps.slice(0, wanted.at))) throw new Error("only ‘model explore’ has the rules at hand for runs of one's own; here the shortest run has its answer");
+      if (!same(place(wanted).steps.slice(0, wanted.at))) throw new Error("this file has the answer only for the counterexample; ‘model explore’ has it for any trace");
       const { differ, ends } = known.meant;
       return { differ: differ.filter(({ step }) => step <= wanted.at), ends: ends && ends.step <= wanted.at ? ends : null };
     },

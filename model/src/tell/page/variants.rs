@@ -78,7 +78,7 @@ fn results(trials: &[Trial]) -> String {
             (Some(verdict), Some(_)) => verdict.name.into(),
             (Some(verdict), None) => format!("{}, and is a control", called(verdict.name)),
             (None, _) if !outcome.complete() => "not decided".into(),
-            (None, Some(falls)) => format!("nothing, and should break '{}'", called(falls)),
+            (None, Some(falls)) => format!("nothing, and should violate '{}'", called(falls)),
             (None, None) => "nothing, as it should".into(),
         };
         vec![
@@ -104,7 +104,7 @@ fn results(trials: &[Trial]) -> String {
         ]
     };
     let rows: Vec<_> = trials.iter().map(row).collect();
-    table("Each must break the property that it names", &columns, &rows)
+    table("Each must violate the property that it names", &columns, &rows)
 }
 
 fn controls(trials: &[Trial]) -> String {

@@ -10,6 +10,7 @@ use super::oracle::RESOLVES;
 use super::server::{Process, Server};
 use super::surroundings::Surroundings;
 use super::{Cluster, RECOVER_FORGETS, SALVAGE_TRUSTS_ALL, TERM};
+use crate::decisions::world::Place;
 
 const FAULTS_FOR: i64 = 16 * TERM;
 /// The time in which reads must return.
@@ -107,12 +108,15 @@ impl Cluster {
             let membership =
                 replica.with_disks(Membership { learners: others.without(voters), ..Membership::of(voters) });
             let ids = |servers: ServerSet| servers.iter().map(|it| it.0).collect::<Vec<_>>();
-            around.oracle.tell(format!(
-                "server {} is asked for the voters {:?} and the learners {:?}",
-                leader.id,
-                ids(voters),
-                ids(membership.learners)
-            ));
+            around.oracle.tell(
+                Place::At(leader.id.0),
+                format!(
+                    "server {} is asked for the voters {:?} and the learners {:?}",
+                    leader.id,
+                    ids(voters),
+                    ids(membership.learners)
+                ),
+            );
             let change = Change {
                 nonce: around.now.unsigned_abs(),
                 replaces: replica.epoch().name,
@@ -177,7 +181,7 @@ impl Cluster {
             }
             _ => return,
         };
-        around.oracle.tell(format!("server {id} {what}"));
+        around.oracle.tell(Place::Fault(self.servers[id].id.0), format!("server {id} {what}"));
     }
 
     /// Now and then all servers crash together while one is in a dispute. Each then has only what it has stored.
@@ -191,7 +195,7 @@ impl Cluster {
             && around.random.one_in(16)
             && around.choices.take(FAULTS_FOR + around.now)
         {
-            around.oracle.tell("the power fails at all servers".into());
+            around.oracle.tell(Place::Across, "the power fails at all servers".into());
             self.servers.iter_mut().for_each(|server| server.stop(around));
         }
     }
@@ -213,10 +217,10 @@ impl Cluster {
         let around = &mut self.around;
         (around.is_lossy, around.cut, self.clients.are_idle) = (false, None, around.random.one_in(2));
         self.clients.reads.clear();
-        around.oracle.tell(format!(
-            "the faults end{}",
-            if self.clients.are_idle { ", and so do the updates" } else { "" }
-        ));
+        around.oracle.tell(
+            Place::Across,
+            format!("the faults end{}", if self.clients.are_idle { ", and so do the updates" } else { "" }),
+        );
         let (victim, lasting) = (around.random.below(self.servers.len()), around.random.below(3));
         for server in &mut self.servers {
             if server.machine.state.is_foreign {
@@ -226,19 +230,24 @@ impl Cluster {
             (server.crashes_in, server.start_at) = (None, around.now + 3);
         }
         if lasting == 0 && !self.is_any_recovering() {
-            self.around.oracle.tell(format!("server {victim} dies for good"));
+            self.around
+                .oracle
+                .tell(Place::Fault(self.servers[victim].id.0), format!("server {victim} dies for good"));
             self.servers[victim].stop(&mut self.around);
             self.servers[victim].start_at = i64::MAX;
         }
         (0..3 * TERM).for_each(|_| self.tick());
-        if let Some(process) = self.servers[victim].process.as_mut().filter(|_| lasting == 1) {
-            self.around.oracle.tell(format!("the state machine of server {victim} hangs for good"));
+        let Server { id, process, .. } = &mut self.servers[victim];
+        if let Some(process) = process.as_mut().filter(|_| lasting == 1) {
+            self.around
+                .oracle
+                .tell(Place::Fault(id.0), format!("the state machine of server {victim} hangs for good"));
             process.host.busy_until = i64::MAX;
         }
     }
 
     fn demand_rest(&mut self) {
-        self.around.oracle.tell("the updates end, and all state machines hang".into());
+        self.around.oracle.tell(Place::Across, "the updates end, and all state machines hang".into());
         self.clients.are_idle = true;
         for _ in 0..PATIENCE {
             self.servers
@@ -248,7 +257,7 @@ impl Cluster {
             self.tick();
         }
         if self.servers.iter().any(|it| it.restless_at + 4 * TERM > self.around.now) {
-            self.around.oracle.fail("leaders hand over or probe without end");
+            self.around.oracle.fail_progress("leaders hand over or probe without end");
         }
     }
 
@@ -270,7 +279,7 @@ impl Cluster {
             }
             self.tick();
         }
-        self.around.oracle.fail("all copies are right and run, but a dispute goes on");
+        self.around.oracle.fail_progress("all copies are right and run, but a dispute goes on");
     }
 
     fn do_reads_return(&mut self) -> bool {
@@ -348,7 +357,7 @@ impl Cluster {
             return self
                 .around
                 .oracle
-                .fail("two right copies run and have applied every update, but no read returns");
+                .fail_progress("two right copies run and have applied every update, but no read returns");
         }
         // As the manual says, the operator prefers a copy that does not lag.
         let applied =
@@ -367,14 +376,16 @@ impl Cluster {
                 return self
                     .around
                     .oracle
-                    .fail("no read returns, even after the operator has named the right copy");
+                    .fail_progress("no read returns, even after the operator has named the right copy");
             }
         }
     }
 
     /// Returns the servers whose copies are discarded.
     fn resolve(&mut self, trusted: ServerId) -> ServerSet {
-        self.around.oracle.tell(format!("the operator runs `resolve --trust {trusted}`"));
+        self.around
+            .oracle
+            .tell(Place::At(trusted.0), format!("the operator runs `resolve --trust {trusted}`"));
         self.around.oracle.reached.insert(RESOLVES);
         let mut discarded = ServerSet::EMPTY;
         for server in self.servers.iter_mut().filter(|it| it.start_at < i64::MAX) {

@@ -14,6 +14,7 @@ use super::oracle::TURNS_AWAY;
 use super::packet::{Packet, Sender};
 use super::surroundings::Surroundings;
 use super::{DISPUTE_FORGOTTEN, HEIR_IS_WITNESS, SLOW_READ, SLOW_READ_REPEATED, TERM};
+use crate::decisions::world::Place;
 
 pub(super) enum Task {
     Apply(Slot, u8),
@@ -328,7 +329,7 @@ impl Host {
             (!self.copies.puts_off(halt, claims.keys().copied().collect(), voters)).then_some(halt)
         });
         if self.applier.trust().dispute().is_some() && self.copies.dispute().is_none() {
-            around.oracle.tell(format!("server {me} takes its dispute for ended"));
+            around.oracle.tell(Place::At(me.0), format!("server {me} takes its dispute for ended"));
         }
         self.applier.on_compared(&self.copies);
         if let Some(halt) = halt {

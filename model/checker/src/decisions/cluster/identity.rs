@@ -16,9 +16,10 @@ use super::{
     Cluster, EXTENT_IGNORED, LINEAGE_IS_CHECKSUM, PARTNER_DOUBTED, REPORT_EVERY, SNAPSHOT_WITHOUT_LINEAGE,
     STARTS_FORGOTTEN, TERM, sample,
 };
-use crate::decisions::world::Decision;
+use crate::decisions::world::{Decision, Place};
 use crate::shorten::Choices;
 
+const NO_SESSION: &str = "a server of a connected majority cannot open a session";
 pub(in crate::decisions) const FENCING: Decision = Decision {
     name: "fencing",
     handler: "integrity/fencing.rs",
@@ -60,7 +61,10 @@ impl Cluster {
                 0..3 if !self.around.choices.take(self.around.now) => {}
                 0..2 => {
                     self.around.provenance.number(&mut self.servers[victim].disk);
-                    self.around.oracle.tell(format!("the disk of server {victim} is copied"));
+                    self.around.oracle.tell(
+                        Place::At(self.servers[victim].id.0),
+                        format!("the disk of server {victim} is copied"),
+                    );
                     copy = Some(self.servers[victim].disk.clone());
                 }
                 2 => copy.iter_mut().for_each(|copy| self.roll_back(victim, copy)),
@@ -93,7 +97,7 @@ impl Cluster {
                     .oracle
                     .fail_always("a server keeps running without a record that a running peer was told of");
             } else if peer != start.server && !provenance.heard.contains(&(peer, start.server)) {
-                self.around.oracle.fail("a server that has lost nothing is ignored");
+                self.around.oracle.fail_progress("a server that has lost nothing is ignored");
             }
         }
     }
@@ -104,9 +108,10 @@ impl Cluster {
         server.stop(around);
         mem::swap(&mut server.disk, copy);
         let (now, before) = (server.disk.records.len(), copy.records.len());
-        around.oracle.tell(format!(
-            "server {id} is stopped, and its disk of {before} records swapped for the copy of {now}"
-        ));
+        around.oracle.tell(
+            Place::Fault(server.id.0),
+            format!("server {id} is stopped, and its disk of {before} records swapped for the copy of {now}"),
+        );
         around.provenance.rolled_back.insert(server.id);
         around.oracle.is_history_void = true;
     }
@@ -117,7 +122,7 @@ impl Cluster {
 
     fn calm_down(&mut self) {
         (self.around.is_lossy, self.around.cut) = (false, None);
-        self.around.oracle.tell("the faults end".into());
+        self.around.oracle.tell(Place::Across, "the faults end".into());
         for server in self.servers.iter_mut().filter(|it| it.start_at < i64::MAX) {
             (server.crashes_in, server.start_at) = (None, self.around.now + 3);
         }
@@ -165,10 +170,13 @@ impl Cluster {
                 self.strike(fault, server);
             }
             if !old_clients.is_empty() && self.servers[server].process.as_ref().is_some_and(Process::leads) {
-                self.around.oracle.tell(format!(
-                    "{} clients of the earlier cluster repeat their updates at server {server}",
-                    old_clients.end
-                ));
+                self.around.oracle.tell(
+                    Place::At(self.servers[server].id.0),
+                    format!(
+                        "{} clients of the earlier cluster repeat their updates at server {server}",
+                        old_clients.end
+                    ),
+                );
                 for session in old_clients.by_ref().map(|client| SessionId(Slot(1_000_000 + client))) {
                     self.servers[server].give(
                         Input::Submit(Command::Update(Update { session, sequence: 1, value: 0 })),
@@ -184,7 +192,7 @@ impl Cluster {
 
     fn restore(&mut self, checksum: Option<u32>) {
         let Some(checksum) = checksum else { return };
-        self.around.oracle.tell(format!("the cluster is restored from backup {checksum}"));
+        self.around.oracle.tell(Place::Across, format!("the cluster is restored from backup {checksum}"));
         let lineage = if self.around.variant.is(LINEAGE_IS_CHECKSUM) {
             checksum.into()
         } else {
@@ -216,10 +224,13 @@ impl Cluster {
             server.stop(&mut earlier.around);
             server.start_at = self.around.random.time_up_to(6 * TERM);
             let lineage = server.disk.lineage.unwrap_or_default();
-            self.around.oracle.tell(format!(
-                "server {} is left over from an earlier cluster, with the lineage {lineage:x}",
-                server.id
-            ));
+            self.around.oracle.tell(
+                Place::At(server.id.0),
+                format!(
+                    "server {} is left over from an earlier cluster, with the lineage {lineage:x}",
+                    server.id
+                ),
+            );
             self.around.provenance.left_over.insert(server.id);
             self.servers[usize::from(server.id.0)].start_at = i64::MAX;
             self.leftovers.push(server);
@@ -260,7 +271,10 @@ impl Cluster {
         server.receive(from, packet, around);
         let takes_lineage = lineage != server.disk.lineage && server.disk.lineage == leftover.disk.lineage;
         if values_of(server) > before || takes_lineage {
-            around.oracle.tell(format!("server {to} takes the history of server {}", from.server));
+            around.oracle.tell(
+                Place::Arrow { from: from.server.0, to: to.0 },
+                format!("server {to} takes the history of server {}", from.server),
+            );
             around.oracle.is_history_void |= is_exposed;
             around.oracle.fail("a server that could know better has taken another cluster's history");
         }
@@ -271,7 +285,7 @@ impl Cluster {
         let dies =
             new > self.servers.len() / 2 + 1 && self.around.random.one_in(2) && !self.is_any_recovering();
         if dies {
-            self.around.oracle.tell("server 1 dies for good".into());
+            self.around.oracle.tell(Place::Fault(1), "server 1 dies for good".into());
             self.servers[1].stop(&mut self.around);
             self.servers[1].start_at = i64::MAX;
         }
@@ -279,13 +293,16 @@ impl Cluster {
         while self.around.now < end && !self.around.oracle.is_history_void && self.lack().is_some() {
             self.tick();
         }
-        self.lack().into_iter().for_each(|fault| self.around.oracle.fail(fault));
+        match self.lack() {
+            Some(NO_SESSION) => self.around.oracle.fail_progress(NO_SESSION),
+            fault => fault.into_iter().for_each(|fault| self.around.oracle.fail(fault)),
+        }
     }
 
     fn lack(&self) -> Option<&'static str> {
         let up = || self.servers.iter().filter(|it| it.start_at < i64::MAX);
         if up().any(|it| it.process.as_ref().is_none_or(|it| it.session.is_none())) {
-            Some("a server of a connected majority cannot open a session")
+            Some(NO_SESSION)
         } else if up().any(|it| it.disk.lineage.is_none()) {
             Some("a server has a session, but no lineage")
         } else if up().any(|it| it.disk.lineage != self.servers[0].disk.lineage) {

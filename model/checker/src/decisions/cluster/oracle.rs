@@ -20,6 +20,7 @@ use spec::{ServerId, ServerSet, Slot};
 
 use super::TERM;
 use super::machine::{MARKER, State};
+use crate::decisions::world::{Place, RunStep};
 
 const WRONG_HALTS: &str = "a wrong copy halts";
 const SPREADS: &str = "a wrong state spreads unnoticed";
@@ -56,15 +57,32 @@ pub(super) struct Oracle {
     slow_read_began: Option<i64>,
     /// A disk was rolled back, or an earlier cluster has taken over. There may be two histories, so only records are judged.
     pub(super) is_history_void: bool,
-    steps: Vec<String>,
+    steps: Vec<RunStep>,
     pub(super) reached: BTreeSet<&'static str>,
     /// The first, with the steps up to it.
-    pub(super) violation: Option<(&'static str, Vec<String>)>,
+    pub(super) violation: Option<(&'static str, Vec<RunStep>)>,
+    /// Whether that is a failure of progress, and whether those are looked for.
+    pub(super) is_stuck: bool,
+    pub(super) skips_progress: bool,
 }
 
 impl Oracle {
-    pub(super) fn tell(&mut self, step: String) {
-        self.steps.push(step);
+    pub(super) fn tell(&mut self, place: Place, words: String) {
+        self.steps.push(RunStep { words, place, parts: Vec::new(), events: Vec::new() });
+    }
+
+    /// The latest steps that do not say yet what state they leave.
+    pub(super) fn undescribed(&mut self) -> impl Iterator<Item = &mut RunStep> {
+        let steps = self.violation.as_mut().map_or(&mut self.steps, |(_, steps)| steps);
+        steps.iter_mut().rev().take_while(|it| it.parts.is_empty())
+    }
+
+    /// Something that should have happened by now has not.
+    pub(super) fn fail_progress(&mut self, fault: &'static str) {
+        if !self.skips_progress && self.violation.is_none() {
+            self.fail(fault);
+            self.is_stuck = self.violation.is_some();
+        }
     }
 
     pub(super) fn fail(&mut self, fault: &'static str) {
@@ -104,9 +122,10 @@ impl Oracle {
         let peers = self.warned_by.entry(server).or_default();
         if !peers.contains(peer) {
             peers.insert(peer);
-            self.tell(format!(
-                "server {server} finds that its hash of slot {slot} differs from server {peer}'s"
-            ));
+            self.tell(
+                Place::Arrow { from: peer.0, to: server.0 },
+                format!("server {server} finds that its hash of slot {slot} differs from server {peer}'s"),
+            );
         }
     }
 
@@ -149,7 +168,7 @@ impl Oracle {
         if has_lost_results {
             self.no_witnesses.insert(server);
         }
-        self.tell(format!("server {server} starts"));
+        self.tell(Place::At(server.0), format!("server {server} starts"));
         self.reached.extend(self.warned_by.contains_key(&server).then_some(RESTARTS));
     }
 
@@ -165,7 +184,10 @@ impl Oracle {
             }
             () => return,
         };
-        self.tell(format!("server {server} gives {what} from its state of slot {}", state.slot));
+        self.tell(
+            Place::At(server.0),
+            format!("server {server} gives {what} from its state of slot {}", state.slot),
+        );
         self.fail(fault);
     }
 
@@ -185,14 +207,17 @@ impl Oracle {
     pub(super) fn on_answer(&mut self, server: ServerId, read: u64, state: State) {
         self.on_leaving(server, "the answer to a read", state);
         if self.reads.remove(&read).is_some_and(|acknowledged| state.slot < acknowledged) {
-            self.tell(format!("server {server} answers a read from its state of slot {}", state.slot));
+            self.tell(
+                Place::At(server.0),
+                format!("server {server} answers a read from its state of slot {}", state.slot),
+            );
             self.fail("a read lacks an update that was acknowledged before");
         }
     }
 
     /// Behind several leaders, a second server may begin the read a second after it has first begun. Two that begin at once cannot know better.
     pub(super) fn on_slow_read(&mut self, server: ServerId, now: i64, is_merged: bool) {
-        self.tell(format!("server {server} begins to execute the slow read"));
+        self.tell(Place::At(server.0), format!("server {server} begins to execute the slow read"));
         let began = *self.slow_read_began.get_or_insert(now);
         let ages = self.execute_slow_read.iter().map(|(_, since)| now - since).filter(|&age| age > TERM / 4);
         match ages.collect::<Vec<_>>()[..] {
@@ -236,7 +261,7 @@ impl Oracle {
     }
 
     pub(super) fn on_miscount(&mut self, server: ServerId, slot: Slot) {
-        self.tell(format!("server {server} miscounts in slot {slot}"));
+        self.tell(Place::At(server.0), format!("server {server} miscounts in slot {slot}"));
         self.tainted.insert(server);
         self.mistake = Some(slot);
     }
@@ -251,7 +276,7 @@ impl Oracle {
     }
 
     pub(super) fn on_halt(&mut self, server: ServerId) {
-        self.tell(format!("server {server} halts as diverged"));
+        self.tell(Place::At(server.0), format!("server {server} halts as diverged"));
         self.reached.insert(WRONG_HALTS);
         if !self.tainted.contains(server) && !self.has_masked_heir() {
             self.fail("a right copy has halted");
@@ -259,7 +284,7 @@ impl Oracle {
     }
 
     pub(super) fn on_refusal(&mut self, server: ServerId, state: State) {
-        self.tell(format!("server {server} refuses its database, and stops"));
+        self.tell(Place::At(server.0), format!("server {server} refuses its database, and stops"));
         self.reached.insert(REFUSES);
         if !state.is_foreign {
             self.fail("a server has refused its own database");

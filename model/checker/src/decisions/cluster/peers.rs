@@ -11,6 +11,7 @@ use super::surroundings::Surroundings;
 use super::{
     EXTENT_IGNORED, PARTNER_DOUBTED, REPORT_EVERY, SNAPSHOT_WITHOUT_LINEAGE, STARTS_FORGOTTEN, TERM,
 };
+use crate::decisions::world::Place;
 
 /// As with the default lease.
 const NANOSECONDS_PER_TICK: i64 = 250_000_000 / TERM;
@@ -90,7 +91,10 @@ impl Peers {
         self.has_voted = replica.history().last() > Slot::NONE;
         self.lineage.on_log(replica.durable());
         if let Some(own) = self.lineage.own().filter(|&own| disk.lineage.replace(own) != Some(own)) {
-            around.oracle.tell(format!("server {} stores the lineage {own:x}", self.me.server));
+            around.oracle.tell(
+                Place::At(self.me.server.0),
+                format!("server {} stores the lineage {own:x}", self.me.server),
+            );
             self.greet_all(true, around);
         }
     }

@@ -12,6 +12,7 @@ use spec::{Incarnation, ServerId, ServerSet};
 use super::disk::Disk;
 use super::oracle::Oracle;
 use super::packet::Sender;
+use crate::decisions::world::Place;
 
 pub(super) const OUTGROWN_HALTS: &str =
     "a rolled-back server halts although its log has outgrown the lost one";
@@ -90,7 +91,10 @@ impl Provenance {
 
     fn judge(&self, peer: ServerId, start: Sender, oracle: &mut Oracle) {
         if self.lacks(start, peer) {
-            oracle.tell(format!("server {peer} accepts server {}", start.server));
+            oracle.tell(
+                Place::Arrow { from: start.server.0, to: peer.0 },
+                format!("server {peer} accepts server {}", start.server),
+            );
             oracle.fail_always("a peer accepts a start that lacks a record which that peer was told of");
         }
     }
@@ -99,7 +103,7 @@ impl Provenance {
         let server = start.server;
         match halt {
             Halt::Fenced => {
-                oracle.tell(format!("server {server} halts as rolled back"));
+                oracle.tell(Place::Fault(server.0), format!("server {server} halts as rolled back"));
                 if !self.rolled_back.contains(server) {
                     oracle.fail_always("a server that has lost nothing is told to stop");
                 }
@@ -114,7 +118,7 @@ impl Provenance {
             }
             Halt::Foreign if self.left_over.contains(server) => self.stopped_for_good.insert(server),
             Halt::Foreign => {
-                oracle.tell(format!("server {server} stops as foreign"));
+                oracle.tell(Place::Fault(server.0), format!("server {server} stops as foreign"));
                 oracle.fail("a server takes its own cluster for another");
             }
         }

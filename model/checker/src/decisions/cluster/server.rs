@@ -18,6 +18,7 @@ use super::packet::{Packet, Sender};
 use super::peers::Peers;
 use super::surroundings::Surroundings;
 use super::{DISPUTED_STATE_SENT, DOUBTED_LEADER_STAYS, HUNG_LEADER_STAYS, NO_PROBE, TERM};
+use crate::decisions::world::Place;
 
 pub(super) const HEARTBEAT: i64 = TERM / 2;
 const HUNG_AFTER: Span = Span(2 * TERM);
@@ -126,7 +127,7 @@ impl Server {
     /// Counts an input, before which the process may crash.
     fn survives(&mut self, around: &mut Surroundings) -> bool {
         if self.crashes_in == Some(0) && self.process.is_some() {
-            around.oracle.tell(format!("server {} crashes", self.id));
+            around.oracle.tell(Place::Fault(self.id.0), format!("server {} crashes", self.id));
             self.stop(around);
         }
         self.crashes_in = self.crashes_in.map(|left| left.saturating_sub(1));
@@ -333,7 +334,10 @@ impl Process {
             voters,
         ) {
             Handover::To(voter) => {
-                around.oracle.tell(format!("server {} hands over to server {voter}", self.sender.server));
+                around.oracle.tell(
+                    Place::Arrow { from: self.sender.server.0, to: voter.0 },
+                    format!("server {} hands over to server {voter}", self.sender.server),
+                );
                 self.give(Input::Resign, around);
                 around.send(self.sender, voter, Packet::TimeoutNow);
             }
@@ -361,9 +365,10 @@ impl Process {
             && let Some(image) = self.host.freeze(&self.replica, machine, around)
         {
             if is_merged {
-                around
-                    .oracle
-                    .tell(format!("server {} writes a checkpoint of slot {slot}", self.sender.server));
+                around.oracle.tell(
+                    Place::At(self.sender.server.0),
+                    format!("server {} writes a checkpoint of slot {slot}", self.sender.server),
+                );
                 let packet = self.peers.with_claim(Packet::Snapshot(Box::new(image.clone())));
                 around.broadcast(self.sender, &packet);
                 around.checkpoint = Some((self.sender.server, image.clone()));
@@ -404,10 +409,10 @@ impl Process {
         }
         image.inherited = slot.0;
         if is_needed {
-            around.oracle.tell(format!(
-                "server {} gets the snapshot of slot {slot} from server {from}",
-                self.sender.server
-            ));
+            around.oracle.tell(
+                Place::Arrow { from: from.0, to: self.sender.server.0 },
+                format!("server {} gets the snapshot of slot {slot} from server {from}", self.sender.server),
+            );
             self.host.push(Task::Restore { image: Box::new(image.clone()), is_own: false });
         }
         if !is_merged {

@@ -12,7 +12,7 @@ use spec::{
 
 use crate::random::Random;
 use crate::sampled::cluster::{Cluster, Due, Steady, has_value};
-use crate::sampled::{self, Event, FOR_GOOD, Judging};
+use crate::sampled::{self, After, Describe, Event, FOR_GOOD, Judging, Step};
 use crate::scope::Value;
 
 /// The lease term, in ticks.
@@ -121,13 +121,16 @@ pub(super) struct Servers {
     servers: [Server; 3],
     /// See [`Delays::slow`]. No run outlasts a back-off.
     slow: ServerSet,
+    has_rebalanced: bool,
     cluster: Cluster<'static>,
+    /// The steps of the replicas, since they are [recorded](Self::record).
+    pub(super) events: Vec<(Step, After)>,
 }
 
 impl Servers {
     pub(super) fn new(setting: Setting, reported: Reported) -> Self {
         let Setting { syncs, latency, transfer, renewals, .. } = setting;
-        let judging = Judging { rules: Default::default(), skipped: &[], shows_states: false };
+        let judging = Judging { rules: Default::default(), skipped: &[], describe: None };
         let mut cluster = Cluster::new(&CONFIGS[usize::from(renewals == TERM)], judging, Random::new(0, 0));
         cluster.steady = Some(Steady { syncs: syncs.into(), latency, transfer, slow: None });
         cluster.start();
@@ -138,8 +141,24 @@ impl Servers {
             reported,
             servers: syncs.map(|last_sync| Server { last_sync, ..Server::default() }),
             slow: ServerSet::EMPTY,
+            has_rebalanced: false,
             cluster,
+            events: Vec::new(),
         }
+    }
+
+    /// Keeps each further step of the replicas.
+    pub(super) fn record(&mut self, describe: Describe) {
+        self.cluster.describe = Some(describe);
+    }
+
+    fn note(&mut self, step: &Step) {
+        self.events.extend(self.cluster.state_of(step.server).map(|after| (step.clone(), after)));
+    }
+
+    /// The highest slot that a server has committed.
+    pub(super) fn committed(&self) -> u64 {
+        SERVERS.map(|it| self.cluster.replica(it).history().committed().0).into_iter().max().unwrap_or(0)
     }
 
     /// The second of each has come while the disks were busy.
@@ -335,7 +354,10 @@ impl Servers {
             Verdict::PutOff(after, spread) => {
                 _ = server.put_off.insert(self.cluster.arm(me, timer, after, spread), armed_for);
             }
-            Verdict::Renew(patience) => self.cluster.renew(me, patience),
+            Verdict::Renew(patience) => {
+                let step = self.cluster.renew(me, patience);
+                self.note(&step);
+            }
         }
     }
 
@@ -344,15 +366,20 @@ impl Servers {
         self.cluster.schedule(self.cluster.now + self.link(me, to).0, to, Event::Input(Input::Campaign));
     }
 
-    /// The slow server is the group's home, to which any other leader would give way.
+    /// The slow server is the group's home, to which any other leader would give way. A real leader first leads for some seconds, and
+    /// answers meanwhile. Here it gives way at once, so that a home which is known to be slow must never get the group. Thin links
+    /// look fast until their server has led, so such a home rightly gets one try.
     fn rebalance(&mut self, me: ServerId) {
         let replica = self.cluster.replica(me);
+        let looks_fast = matches!(self.fault, Some((home, Fault::Thin)) if !self.slow.contains(home));
         if let (Some((home, Fault::Slow | Fault::Thin)), Role::Leading(_)) = (self.fault, replica.role())
             && home != me
             && !self.setting.is_congested
+            && !(looks_fast && self.has_rebalanced)
             && (timeouts::may_rebalance(replica, home, &self.facts(me, 0).links, self.slow)
                 || !self.reported.slow_homes)
         {
+            self.has_rebalanced = true;
             self.hand_over(me, home);
         }
     }
@@ -368,7 +395,9 @@ impl Servers {
         {
             self.slow_down(me);
         }
-        for effect in self.cluster.take(self.cluster.now, me, event).effects {
+        let step = self.cluster.take(self.cluster.now, me, event);
+        self.note(&step);
+        for effect in step.effects {
             match effect {
                 Effect::Persist(_) => self.at(me).last_sync = self.setting.syncs[usize::from(me.0)],
                 Effect::Deliver(Delivery::Answer { outcome: Outcome::Opened(_), .. }) => {

@@ -8,7 +8,7 @@ use std::mem::{Discriminant, discriminant};
 
 use foldhash::HashMap;
 use serde::{Deserialize, Serialize};
-use spec::{Command, Effect, Input, Message, Record, ServerId, Slot, Snapshot};
+use spec::{Command, Effect, Input, Message, Record, RequestId, ServerId, Slot, Snapshot};
 
 use super::Long;
 use super::clients::Clients;
@@ -17,13 +17,13 @@ use crate::sampled::cluster::Clock;
 use crate::sampled::event::{Event, continues};
 use crate::sampled::{Fault, Judging, Run, Setting};
 use crate::scope::Value;
-use crate::shorten::shorten_while;
+use crate::shorten::{shorten_by_kind, shorten_while};
 use crate::system::properties::{BATCHES, NO_PANIC, RECOVERABILITY};
 
 /// No run lasts so long, and no clock is so far off.
 const TIME_MAX: i64 = 1 << 28;
 
-/// So many steps may be tried to shorten one run, which takes some seconds.
+/// So many steps may be tried to shorten one run. A limit of time would make the result depend on the computer.
 const SHORTENING_STEPS: usize = 5_000_000;
 /// Only servers that answer each other without end take more steps in a run.
 const STEPS_MAX: usize = 30_000;
@@ -54,6 +54,8 @@ struct Cue {
     origins: Vec<Option<Origin>>,
     /// Whether its server has attempted a view on getting a message, which is mostly a pre-vote.
     is_pre_voted: bool,
+    /// Whether it has only sent messages, in the last run that was [watched](Matching::Watched).
+    is_idle: bool,
 }
 
 /// What arrives where a cue has a message.
@@ -61,6 +63,8 @@ struct Cue {
 enum Matching {
     /// That message. A step that is not possible ends the run.
     Exact,
+    /// The same, and each step notes whether it is idle. That copies its server.
+    Watched,
     /// What the same step has sent in its place. A step that is not possible is left out.
     ByOrigin,
     /// Or else the latest message of the same kind on the same link.
@@ -131,6 +135,7 @@ impl Script {
             event,
             origins: Vec::new(),
             is_pre_voted: false,
+            is_idle: false,
         };
         self.steps.iter().cloned().enumerate().map(cue).collect()
     }
@@ -180,6 +185,9 @@ fn shorten_once(
 ) -> Vec<Cue> {
     best =
         attempt(&best.iter().flat_map(Cue::singly).collect::<Vec<_>>(), Matching::ByOrigin).unwrap_or(best);
+    best = without_idle(best, attempt);
+    best = shorten_by_kind(best, Cue::kind, |cues| attempt(cues, Matching::Alike), &may_go_on);
+    best = without_idle(best, attempt);
     // A server that stands at once needs no pre-votes.
     for at in 0..best.len() {
         if best.get(at).is_some_and(|it| it.is_pre_voted) {
@@ -193,7 +201,33 @@ fn shorten_once(
         .fold(best, |best, matching| shorten_while(best, |cues| attempt(cues, matching), &may_go_on))
 }
 
+/// Leaves out each step that changes nothing at its server, unless a step that stays receives one of its messages.
+fn without_idle(best: Vec<Cue>, attempt: &impl Fn(&[Cue], Matching) -> Option<Vec<Cue>>) -> Vec<Cue> {
+    let Some(mut cues) = attempt(&best, Matching::Watched) else { return best };
+    let mut is_needed: Vec<_> = cues.iter().map(|it| !it.is_idle).collect();
+    for cue in cues.iter().rev() {
+        if is_needed[cue.place] {
+            cue.origins.iter().flatten().for_each(|&(sender, ..)| is_needed[sender] = true);
+        }
+    }
+    cues.retain(|it| is_needed[it.place]);
+    attempt(&cues, Matching::ByOrigin).unwrap_or(best)
+}
+
 impl Cue {
+    /// Equal for steps that a violation tends to need all of, or none: all reads at one server, say.
+    fn kind(&self) -> impl PartialEq + use<> {
+        let input = self.event.inputs().first();
+        let (mut message, mut timer, mut command) = (None, None, None);
+        match input {
+            Some(Input::Receive { message: it, .. }) => message = Some(discriminant(it)),
+            Some(Input::Timeout(it)) => timer = Some(*it),
+            Some(Input::Submit(it)) => command = Some(discriminant(it)),
+            _ => {}
+        }
+        (self.server, discriminant(&self.event), input.map(discriminant), message, timer, command)
+    }
+
     /// One cue for each input of a batch.
     fn singly(&self) -> Vec<Self> {
         let Event::Batch(inputs) = &self.event else { return vec![self.clone()] };
@@ -203,6 +237,14 @@ impl Cue {
             ..*self
         };
         inputs.iter().zip(&self.origins).map(single).collect()
+    }
+}
+
+/// The request that an input proposes.
+fn proposed(input: &Input<Value>) -> Option<RequestId> {
+    match input {
+        Input::Receive { message: Message::Propose { command, .. }, .. } => command.request(),
+        _ => None,
     }
 }
 
@@ -239,12 +281,15 @@ impl Player {
             _ => Event::Batch(inputs),
         };
         let (place, first) = (self.taken.len(), self.sent.len());
-        self.taken.push(Cue { place, event: event.clone(), origins, ..*cue });
+        self.taken.push(Cue { place, event: event.clone(), origins, is_idle: false, ..*cue });
         long.cluster.now = cue.at;
+        let is_watched = self.matching == Matching::Watched && !event.inputs().is_empty();
+        let before = is_watched.then(|| long.cluster.replica(cue.server).clone());
         if !long.take(cue.server, event)? {
             self.taken.pop();
             return Ok(false);
         }
+        self.taken[place].is_idle = before.is_some_and(|it| it == *long.cluster.replica(cue.server));
         self.taken[place].is_pre_voted = long
             .run
             .steps
@@ -322,10 +367,18 @@ impl Player {
         let by_origin = || {
             let (place, .., before) = origin?;
             let &(first, end) = self.places.get(&place)?;
-            self.sent[first..end].iter().filter(is_alike).nth(before).filter(has_left)
+            let mut alike = self.sent[first..end].iter().filter(is_alike);
+            // A step may send many proposals, and those before this one may have gone with their requests.
+            match proposed(wanted) {
+                Some(request) => alike.find(|(_, sent)| proposed(sent) == Some(request)),
+                None => alike.nth(before),
+            }
+            .filter(has_left)
         };
         let found = match self.matching {
-            Matching::Exact => self.sent.iter().rfind(|it| is_alike(it) && it.1 == *wanted).filter(has_left),
+            Matching::Exact | Matching::Watched => {
+                self.sent.iter().rfind(|it| is_alike(it) && it.1 == *wanted).filter(has_left)
+            }
             Matching::ByOrigin => by_origin(),
             Matching::Alike => by_origin().or_else(|| self.sent.iter().filter(is_alike).rfind(has_left)),
         };

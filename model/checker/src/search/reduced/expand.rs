@@ -11,7 +11,7 @@ use crate::state::{NodeRef, Spent, State};
 use crate::step::Input;
 use crate::system::observer::Judged;
 use crate::system::properties::{NO_PANIC, REFINEMENT, bit};
-use crate::system::tick::{self, ClockFault};
+use crate::system::tick::ClockFault;
 
 /// How a successor is reached.
 #[derive(Clone, Copy)]
@@ -215,7 +215,7 @@ impl<'a> Expander<'a> {
         let results = advances.iter().map(|advance| advance.result.node);
         let ticked = Ticked {
             set: (!advances.is_empty()).then(|| set_of(&mut self.closer.rows, &mut self.targets, results)),
-            timed: advances.iter().any(|advance| tick::timed(&advance.from)),
+            timed: advances.iter().any(|advance| advance.from.timed),
             refused: advances.iter().any(|advance| advance.violates() != 0),
         };
         self.ticked.insert((set, faulty), ticked);

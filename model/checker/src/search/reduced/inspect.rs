@@ -91,7 +91,7 @@ impl Inspector {
                     .servers()
                     .map(|(at, _)| rows.sets[set.servers[at]].project(|it| it.0.hash))
                     .collect();
-                let violated = |state: &State| if holds(state) { 0 } else { properties };
+                let violated = |state: &State| if holds(rows.system, state) { 0 } else { properties };
                 self.each_new(whole.iter(), wide_hash(&set.ghost.0.index), example, violated, None);
             }
             Question::Unreached(_, first) => self.violations.extend(first.get().map(|(before, action)| {
