@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The project's pages in a real browser. Whatever is read must stand out and fit, wide and narrow, light and dark.
 #
-# ci/model/browser.sh [explorer|tour|reports|status]: one of them, or all. Screenshots are left in target/browser. Another browser than
+# ci/model/browser.sh [explorer|traces|tour|reports|status]: one of them, or all. Screenshots are left in target/browser. Another browser than
 # Chromium from the path: CHROMIUM=/path/to/chrome.
 source "$(dirname "$0")/../env.sh"
 need jq
@@ -68,11 +68,38 @@ open() {
     session=$(jq -r .result.sessionId <<<"$answer")
     call Page.bringToFront
 }
-# picture FILE: a screenshot of the whole page.
+# picture FILE [false]: a screenshot of the whole page, or else of the window.
 picture() {
-    call Page.captureScreenshot '{"captureBeyondViewport":true}'
+    call Page.captureScreenshot "{\"captureBeyondViewport\":${2:-true}}"
     jq -r .result.data <<<"$answer" | base64 -d >"$1"
     echo "$1"
+}
+
+# leave: ends the server that `serve` has started.
+leave() {
+    [[ -z ${explorer:-} ]] || kill "$explorer" 2>/dev/null || true
+    wait "${explorer:-}" 2>/dev/null || true
+    explorer=
+}
+# serve ARGUMENT...: starts `model explore`, whose links are then in $theirs_link and, if it has a scope, in $own_link.
+serve() {
+    local begun=$SECONDS
+    : >"$directory/link"
+    "${model:?}" explore "$@" --address 127.0.0.1:0 >"$directory/link" 2>"$directory/err" &
+    explorer=$!
+    until [[ -s $directory/link ]]; do
+        kill -0 "$explorer" 2>/dev/null || { cat "$directory/err" >&2; fail "model explore has ended"; }
+        ((SECONDS - begun < TIMEOUT_S)) || fail "model explore prints no link"
+        sleep 0.1
+    done
+    theirs_link=$(sed -n '1s/.* //p' "$directory/link") own_link=$(sed -n '2s/.* //p' "$directory/link")
+}
+# shellcheck disable=SC2329 # traps call it
+end_exploring() {
+    leave
+    exec 8>&- || true
+    wait 2>/dev/null || true
+    rm -rf "$directory"
 }
 
 # The pages of `model explore` at the counterexample of a variant for each property. Both name the property that is broken there and say why, and of
@@ -88,34 +115,8 @@ explorer() (
 
     model=$(built model)
     directory=$(mktemp -d)
-    explorer=
-    leave() {
-        [[ -z $explorer ]] || kill "$explorer" 2>/dev/null || true
-        wait "$explorer" 2>/dev/null || true
-        explorer=
-    }
-    # shellcheck disable=SC2329 # the trap calls it
-    cleanup() {
-        leave
-        exec 8>&- || true
-        wait 2>/dev/null || true
-        rm -rf "$directory"
-    }
-    trap cleanup EXIT
+    trap end_exploring EXIT
 
-    # serve ARGUMENT...: starts `model explore`, whose links are then in $theirs_link and $own_link.
-    serve() {
-        local begun=$SECONDS
-        : >"$directory/link"
-        "$model" explore "$@" --address 127.0.0.1:0 >"$directory/link" 2>"$directory/err" &
-        explorer=$!
-        until { read -r theirs_link && read -r own_link; } <"$directory/link"; do
-            kill -0 "$explorer" 2>/dev/null || { cat "$directory/err" >&2; fail "model explore has ended"; }
-            ((SECONDS - begun < TIMEOUT_S)) || fail "model explore prints no link"
-            sleep 0.1
-        done
-        theirs_link=${theirs_link##* } own_link=${own_link##* }
-    }
     # visit FILE: opens our own page at a saved run.
     visit() {
         serve --path "$1"
@@ -137,7 +138,7 @@ explorer() (
     # own: reads our own page: the reason, a step before, a step further, the rule, and the way to the same state.
     own() {
         local all
-        shows "Broken here: $property. " "our page does not say that $property is broken"
+        shows "Violated here: $property. " "our page does not say that $property is broken"
         if [[ $variant == lowest-view ]]; then
             ask '["#lanes .vote", "#lanes .chosen", "#steps .mark", "#key .lease[hidden]"].every((mark) => document.querySelector(mark))'
             [[ $told == true ]] || fail "$variant: votes, chosen values or the first step outside the proof are not marked, or the key has leases"
@@ -147,9 +148,9 @@ explorer() (
         ask 'document.getElementById("back").click()'
         await "document.getElementById('where').textContent !== '$all'" "$variant: there is no way back"
         ask 'document.getElementById("verdict").innerText'
-        ! grep -F "Broken here: $property" <<<"$told" || fail "$variant: our page says so a step before, too"
+        ! grep -F "Violated here: $property" <<<"$told" || fail "$variant: our page says so a step before, too"
         ask 'document.getElementById("forward").click()'
-        shows "Broken here: $property. " "there is no way forward"
+        shows "Violated here: $property. " "there is no way forward"
         ask 'document.getElementById("meant").click()'
         await '/(Step \d+|None: )/.test(document.getElementById("answer").innerText)' "$variant: no word on this build's rules"
         ask 'document.querySelector("#steps button").click()'
@@ -157,7 +158,7 @@ explorer() (
         ask 'document.querySelectorAll(".next button").length > 0 && document.querySelector(".next button").click()'
         await 'document.getElementById("where").textContent === "1 of 1 step"' "$variant: no step can be chosen"
         ask 'history.go(-2)'
-        shows "Broken here: $property. " "the browser's own way back does not lead there"
+        shows "Violated here: $property. " "the browser's own way back does not lead there"
     }
     # select PLACE: clicks on a step of the path in stateright's page, counted from its end.
     select_step() {
@@ -173,7 +174,7 @@ explorer() (
     fits() {
         call Emulation.setDeviceMetricsOverride '{"width":1400,"height":1000,"deviceScaleFactor":1,"mobile":false}'
         await 'innerWidth === 1400 && document.querySelector("svg.diagram") !== null' "$1: stateright's page has no diagram"
-        picture "$into/$1-stateright.png"
+        picture "$into/$1-stateright.png" false
         ask '(svg => Math.floor(svg.getBoundingClientRect().right -
             Math.min(innerWidth, svg.parentElement.getBoundingClientRect().right)))(document.querySelector("svg.diagram"))'
         ((told <= 0)) || fail "$1: stateright's page cuts $told pixels off the diagram"
@@ -188,17 +189,18 @@ explorer() (
         [[ $told == "$(jq '.steps | length' "$directory/$variant.json")" ]] || fail "$variant: its last step has the number $told"
         ask 'document.querySelectorAll("nav input").forEach((box) => box.click())'
         honest 'at the counterexample'
-        grep -q "⚠️ Broken in this state: $property\. [A-Z]" <<<"$told" || fail "$variant: no reason why $property is broken"
+        grep -q "⚠️ Violated in this state: $property\. [A-Z]" <<<"$told" || fail "$variant: no reason why $property is broken"
         # Once among what was found anywhere, and once among what this state breaks.
         (($(grep -c "⚠️ *Counterexample found: *Always $property\$" <<<"$told") == 2)) ||
             fail "$variant: $property is not listed as broken"
-        ask 'document.querySelector("svg.diagram").textContent' && diagram=$told
+        ask 'document.getElementById("picture").textContent' && diagram=$told
 
         select_step -2
         honest 'a step before'
-        ! grep "Broken in this state: $property" <<<"$told" || fail "$variant: the page says so a step before, too"
+        ! grep "Violated in this state: $property" <<<"$told" || fail "$variant: the page says so a step before, too"
 
         select_step -1
+        await 'document.querySelector("nav ul:last-child a[href]") !== null' "$variant: no next step is offered"
         ask 'const steps = document.querySelectorAll(".path-list a").length; document.querySelector("nav ul:last-child a[href]").click(); steps'
         await "document.querySelectorAll('.path-list a').length === $((told + 1))" "$variant: no step leads on"
         honest 'a step further'
@@ -231,8 +233,8 @@ explorer() (
     open "$theirs_link"
     call Emulation.setDeviceMetricsOverride '{"width":1366,"height":680,"deviceScaleFactor":1,"mobile":false}'
     await 'innerWidth === 1366 && document.querySelector("svg.diagram") !== null' "stateright's page has no diagram"
-    picture "$into/laptop-stateright.png"
-    ask '[...document.querySelectorAll("svg.diagram text")].find((it) => it.textContent.startsWith("broken here")).getBoundingClientRect().bottom | 0'
+    picture "$into/laptop-stateright.png" false
+    ask '[...document.querySelectorAll("svg.diagram text")].find((it) => it.textContent.startsWith("violated here")).getBoundingClientRect().bottom | 0'
     ((told <= 680)) || fail "the diagram's violation is $told pixels down, and so below a laptop's screen"
     leave
 
@@ -249,7 +251,7 @@ explorer() (
     honest 'before the search'
     ask 'document.querySelector("nav button").click()'
     await '/Safety holds: +Always lease exclusivity/.test(document.body.innerText)' "stateright's page gives no verdict"
-    picture "$into/holds-stateright.png"
+    picture "$into/holds-stateright.png" false
     leave
 
     # The tour asks, and then answers.
@@ -258,14 +260,14 @@ explorer() (
     ask 'document.getElementById("begin").click()'
     await '/enough to lead\?/.test(document.querySelector("#tour .asked")?.textContent)' "the tour has no question"
     ask 'document.getElementById("tour").innerText + document.getElementById("verdict").innerText'
-    ! grep -E '^No|Broken here' <<<"$told" || fail "the tour answers before anybody has thought"
+    ! grep -E '^No|Violated here' <<<"$told" || fail "the tour answers before anybody has thought"
     ask 'document.querySelector("#tour button").click()'
     await '/^No\. /m.test(document.getElementById("tour").innerText)' "the tour does not answer"
-    shows 'Broken here: agreement. ' "the tour does not show what happens"
+    shows 'Violated here: agreement. ' "the tour does not show what happens"
 
     # A variant that breaks nothing in a scope has no run there.
     ask 'location.hash = "#/thesis-quorum-half/forwarding"'
-    shows 'This cannot be shown: the variant breaks nothing in this scope' "our page does not say why there is no run"
+    shows 'This cannot be shown: the variant violates no property in this scope' "our page does not say why there is no run"
     ask 'document.getElementById("story").textContent + document.getElementById("back").checkVisibility()'
     [[ $told == 'Nothing to showfalse' ]] || fail "our page goes on as if there were a run: $told"
     leave
@@ -276,10 +278,93 @@ explorer() (
     open "file://$directory/page.html"
     call Network.enable
     call Network.emulateNetworkConditions '{"offline":true,"latency":0,"downloadThroughput":0,"uploadThroughput":0}'
-    shows "Broken here: $property. " "the exported page does not find the run"
+    shows "Violated here: $property. " "the exported page does not find the run"
     ask 'document.getElementById("where").textContent'
     [[ $told == "$(jq '.steps | length' "$directory/$variant.json") of"* ]] || fail "the exported page finds another run: $told"
     look exported 1300 light
+)
+
+# A saved trace of each sampler and of the small models, on a small laptop. stateright's page lists the steps of the file, and has the selected
+# one on the screen with its explanation and its row of the diagram. An export plays those steps.
+traces() (
+    readonly TIMEOUT_S=30 LONG_STEPS=2000 OPENS_WITHIN_MS=5000
+    local into=target/browser/traces
+    mkdir -p "$into"
+    model=$(built model)
+    directory=$(mktemp -d)
+    trap end_exploring EXIT
+
+    # The browser's own bars take some of the 768 pixels.
+    open_on_laptop() {
+        open about:blank
+        call Emulation.setDeviceMetricsOverride '{"width":1366,"height":680,"deviceScaleFactor":1,"mobile":false}'
+        call Page.navigate "$(jq -n --arg url "$1" '{$url}')"
+    }
+    # selected NUMBER: waits until that step is selected, and can be seen in the list, in the diagram and in words.
+    selected() {
+        await "(() => {
+            const listed = document.querySelectorAll('.path-list a')[$1 + 1], told = [...document.querySelectorAll('.told b')].find((it) => it.textContent === 'Step $1');
+            const row = [...document.querySelectorAll('#diagram text[x=\"10\"]')].find((it) => it.textContent === '$1');
+            const isSeen = (one, within) => {
+                const [box, frame] = [one, within].map((it) => it.getBoundingClientRect()), middle = (box.top + box.bottom) / 2;
+                return frame.top <= middle && middle <= Math.min(frame.bottom, innerHeight);
+            };
+            return Boolean(listed?.classList.contains('is-selected-state') && told && row) && isSeen(listed, listed.closest('ol')) &&
+                isSeen(told.parentElement.parentElement.firstChild, told.closest('div')) && isSeen(row, document.getElementById('diagram')) &&
+                isSeen(row, document.querySelector('#diagram .selected')) && document.documentElement.scrollHeight <= innerHeight;
+        })()" "$name: step $1 is not on the screen with its explanation and its row"
+    }
+    # has_the_steps SELECTOR SKIPPED: these elements, after the first few, begin with the steps of the file.
+    has_the_steps() {
+        ask "JSON.stringify([...document.querySelectorAll('$1')].slice($2).map((it) => it.firstChild.textContent.replace(/^\\d+\\. /, '')))"
+        [[ $(jq -c . <<<"$told") == "$(jq -c '[.steps[].words[0]]' "$file")" ]] || fail "$name: the page has other steps than the file"
+    }
+    # shown NAME COMMAND...: saves a trace, and looks at it in stateright's page and in an export.
+    shown() {
+        local name=$1 file=$directory/$1.json steps begun took
+        "$model" "${@:2}" --save "$file" >/dev/null 2>&1 || (($? == 10)) || fail "model ${*:2} has failed"
+        steps=$(jq '.steps | length' "$file")
+        [[ $name != two-thousand ]] || ((steps >= LONG_STEPS)) || fail "$name has only $steps steps"
+        begun=${EPOCHREALTIME/./}
+        serve --path "$file"
+        open_on_laptop "$theirs_link"
+        selected "$steps"
+        took=$(((${EPOCHREALTIME/./} - begun) / 1000))
+        ((took < OPENS_WITHIN_MS)) || fail "$name takes $took ms to open"
+        has_the_steps '.path-list a' 2
+        picture "$into/$name.png" false
+        ask "document.querySelectorAll('.path-list a')[$((steps / 2 + 2))].click()"
+        selected $((steps / 2 + 1))
+        picture "$into/$name-middle.png" false
+        ask 'document.querySelector(".main-flex-right > .font-small").innerText'
+        [[ $told == *': '* && $told != *['{@']* ]] || fail "$name: the state is not in words: $told"
+        if ((steps > 1)); then
+            ask 'document.body.dispatchEvent(new KeyboardEvent("keydown", {keyCode: 38}))'
+            selected $((steps / 2))
+        fi
+        ask "location.hash = '#/steps/0/999'"
+        await 'document.getElementById("problem").innerText.startsWith("Step 1 of this link is not possible")' "$name: no word on an impossible link"
+        leave
+
+        "$model" explore --path "$file" --export "$directory/$name.html" 2>/dev/null
+        open_on_laptop "file://$directory/$name.html"
+        await "document.getElementById('where')?.textContent.startsWith('$steps of')" "$name: the export does not play $steps steps"
+        has_the_steps '#steps button' 1
+        picture "$into/$name-export.png" false
+        echo "$name: $steps steps, opened in $took ms"
+    }
+
+    drive
+    shown scope check --variant grant-forgotten
+    shown guided simulate --scope lease-restart --variant grant-forgotten --seed 3 --threads 1
+    shown no-variant simulate --scope lease-rounds --walks 1 --seed 3 --threads 1
+    shown timed simulate --timed --variant thesis-promise-despite-lease --seed 7 --walks 500
+    shown long simulate --long --variant thesis-promise-despite-lease --seed 7 --walks 500
+    shown timely-quorum simulate --timely-quorum --variant doubt-unseats --seed 7 --walks 200
+    shown two-thousand simulate --long --seed 7 --first 21 --walks 1
+    shown small-model decisions --variant numbers-shared
+    shown whole-servers decisions --variant heir-is-witness
+    shown patience decisions --variant syncs-unknown
 )
 
 # The tour's file, played to its end without a network.
@@ -294,22 +379,26 @@ tour() (
     open "file://$PWD/docs/tour.html"
     call Emulation.setDeviceMetricsOverride '{"width":1300,"height":900,"deviceScaleFactor":1,"mobile":false}'
     for broken in "${ENDS[@]}"; do
-        stop=$((stop + 1)) verdict=${broken:+Broken here: $broken.}
+        stop=$((stop + 1)) verdict=${broken:+Violated here: $broken.}
         await "/^Tour, $stop of ${#ENDS[@]}:[^]*\\?\\s+Show what would happen$/.test(document.getElementById('tour')?.innerText)" "stop $stop asks no question"
-        ask 'document.getElementById("verdict").innerText'
-        [[ $told != *'Broken here'* ]] || fail "stop $stop answers before anybody has thought"
+        ask 'document.querySelector("main").innerText'
+        [[ $told != *'Violated here'* && $told != *'It should take'* ]] || fail "stop $stop answers before anybody has thought"
         picture "$into/$stop-question.png"
         ask 'document.querySelector("#tour button").click()'
-        await "document.getElementById('forward').disabled && document.getElementById('verdict').innerText.startsWith('${verdict:-Nothing is broken}')" \
-            "stop $stop does not end with '${verdict:-Nothing is broken}'"
+        await "document.getElementById('forward').disabled && document.getElementById('verdict').innerText.startsWith('${verdict:-No checked property is violated}')" \
+            "stop $stop does not end with '${verdict:-No checked property is violated}'"
         if [[ -n $broken ]]; then
             ask 'document.getElementById("meant").click()'
             await '/Step \d+/.test(document.getElementById("answer").innerText)' "stop $stop names no rule"
         fi
         picture "$into/$stop-answer.png"
-        ask 'document.querySelector("#tour button")?.click()'
+        ask 'document.querySelector("#steps button").click()'
+        await 'document.getElementById("back").disabled' "stop $stop does not go back to its beginning"
+        ask 'document.getElementById("tour").innerText'
+        [[ $told != *'Show what would happen'* ]] || fail "stop $stop hides its answer at an earlier step"
+        ask 'document.querySelector("#onward button")?.click()'
     done
-    await 'document.getElementById("tour").innerText.includes("That was the tour")' "the tour has no end"
+    await 'document.getElementById("onward").innerText.includes("That was the tour")' "the tour has no end"
     ask 'performance.getEntriesByType("resource").length'
     ((told == 0)) || fail "the tour's file loads something"
     echo "the tour plays to its end: $into"
@@ -346,7 +435,7 @@ reports() (
             fail "$report wants to load something"
         fi
     }
-    readonly RUNS=('id=.errata.' 'id=.limits.' '<svg ' 'believes in the lease')
+    readonly RUNS=('id=.errata.' 'id=.limits.' '<svg ' 'holds the lease of view')
     complete "$into/prove.html" 'id=.counterexamples.' 'id=.obligations.' 'id=.machines.' 'id=.sources.'
     complete "$into/check.html" "${RUNS[@]}" 'id=.scopes.' 'id=.properties.' 'id=.probes.' 'id=.variants.'
     complete "$into/variants.html" "${RUNS[@]}" 'id=.table.' 'id=.controls.' 'id=.counterexamples.'
@@ -559,6 +648,20 @@ MEASURE
     look narrow 390 light
     look narrow-dark 390 dark
 
+    # A page with too many viewers says so, and goes on once they have left.
+    viewers=()
+    for _ in {1..32}; do
+        exec {viewer}<>"/dev/tcp/$(cut -d/ -f3 <<<"${pages[$new]}" | tr : /)"
+        printf 'GET /events HTTP/1.1\r\nHost: localhost\r\n\r\n' >&"$viewer"
+        viewers+=("$viewer")
+        read -r -u "$viewer" _ code _
+        [[ $code == 200 ]] || break
+    done
+    open "${pages[$new]}"
+    await 'document.getElementById("verdict")?.textContent.includes("too many viewers")' "a refused page does not say why"
+    for viewer in "${viewers[@]}"; do exec {viewer}>&-; done
+    await 'document.getElementById("role").textContent === "leading"' "a refused page does not try again"
+
     # Text that looks like markup.
     ask 'happened({at_ms: 0, text: "<img src=x onerror=document.title=1>", warning: true}); document.querySelectorAll("#events img").length'
     [[ $told == 0 ]] || fail "markup in an event became part of the page"
@@ -579,12 +682,13 @@ MEASURE
 )
 
 case ${1:-all} in
-    explorer | tour | reports | status) "$1" ;;
+    explorer | traces | tour | reports | status) "$1" ;;
     all)
         explorer
+        traces
         tour
         reports
         status
         ;;
-    *) fail "usage: ci/model/browser.sh [explorer|tour|reports|status]" ;;
+    *) fail "usage: ci/model/browser.sh [explorer|traces|tour|reports|status]" ;;
 esac
