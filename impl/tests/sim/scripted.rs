@@ -14,7 +14,7 @@ use leasehold_testkit::internal::hardware::machine::{Machine, Order};
 use leasehold_testkit::internal::workloads::ledger;
 use leasehold_testkit::internal::world::workload::Pace;
 use leasehold_testkit::internal::world::{Faults, REST_WITHIN, World};
-use spec::{Record, ServerId, Slot, Snapshot, View};
+use spec::{Record, ServerId, Slot, Snapshot, Span, View};
 
 pub(crate) fn ledger_world(plan: &Plan) -> World {
     ledger::world(plan, Faults::default())
@@ -272,6 +272,8 @@ fn a_commit_notice_shares_the_datagram_of_the_next_proposal() {
 #[test]
 fn followers_learn_the_last_update_without_waiting_for_the_next_renewal() {
     let mut world = with_one_client(400);
+    // A notice that overtakes its proposal teaches a follower nothing, so the links keep the order.
+    world.links.jitter = Span::ZERO;
     let (before, mut equal_at) = (world.findings.acknowledged, world.now);
     while world.now < millis(10_000).0 {
         let committed =

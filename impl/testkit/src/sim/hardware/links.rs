@@ -53,6 +53,8 @@ pub struct Links {
     replay: Span,
     /// Whether faults are enabled.
     pub troubled: bool,
+    /// The longest random delay while faults are disabled. With zero, datagrams arrive in the order in which they were sent.
+    pub jitter: Span,
     kinds: FaultSet,
     flying: BTreeMap<(i64, u64), Traced>,
     flown: u64,
@@ -78,6 +80,7 @@ impl Links {
             late: plan.late_within,
             replay: plan.replay_within,
             troubled: true,
+            jitter: DELAY_MAX,
             kinds,
             flying: BTreeMap::new(),
             flown: 0,
@@ -172,7 +175,7 @@ impl Links {
         };
         if !self.troubled {
             if let Some(delay) = self.lasting.get(&(from, to)).copied().unwrap_or(Some(Span::ZERO)) {
-                self.arrive(at + delay.0, DELAY_MAX, flight);
+                self.arrive(at + delay.0, self.jitter, flight);
             }
             return;
         }
