@@ -56,6 +56,6 @@ pub(crate) fn run_sample() -> bool {
 fn check(engine: Engine, scopes: Vec<Scope>, workers: usize) {
     let progress = Progress::new(scopes.len());
     let request = Request { workers, ..Request::new(scopes, Variant::Correct, 1) };
-    let outcomes = search::run_by(engine.into(), &request, &progress, &|_| {});
+    let outcomes = search::run(engine.into(), &request, &progress);
     assert!(outcomes.iter().all(|outcome| outcome.complete() && outcome.holds() && outcome.all_reached()));
 }

@@ -8,7 +8,7 @@ mod disk;
 mod harness;
 
 use criterion::{Criterion, SamplingMode, Throughput};
-use leasehold::storage::wal::{Identity, Log};
+use leasehold_engine::storage::wal::{Identity, Log};
 use spec::{Record, ServerId, Slot, View};
 use tempfile::TempDir;
 

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use leasehold::payload::Payload;
+use leasehold_engine::payload::Payload;
 use spec::internal::{Batch, MessageBatch, Proposals, Votes, step_batch_with_votes};
 use spec::{
     Command, Config, Durable, Effect, Effects, Input, LocalTime, Message, Paxos, Replica, ServerId, Slot,

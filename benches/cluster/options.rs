@@ -13,8 +13,7 @@ use crate::{disk, harness};
 const SERVERS: &str = "LEASEHOLD_BENCH_SERVERS";
 const SETTINGS: &str = "LEASEHOLD_BENCH_SETTINGS";
 /// The settings that say what a row measures, or how its client finds the servers.
-const RESERVED: [&str; 7] =
-    ["cluster", "founders", "groups", "insecure", "lease_reads", "memory_log", "server"];
+const RESERVED: [&str; 6] = ["cluster", "founders", "groups", "insecure", "lease_reads", "server"];
 
 pub(crate) struct Options {
     /// Without a filter, only the rows of one setup are measured.

@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use clap::Args;
-use leasehold::exit::{Exit, Failure};
+use leasehold_node::exit::{Exit, Failure};
 
 use crate::plot::Plot;
 use lab::Lab;

@@ -9,8 +9,8 @@ use std::path::PathBuf;
 use clap::Args;
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
-use leasehold::exit::{Exit, Failure};
-use leasehold::testbed::BenchDirectory;
+use leasehold_node::exit::{Exit, Failure};
+use leasehold_testbed::testbed::BenchDirectory;
 
 use trial::{Figures, Trial};
 

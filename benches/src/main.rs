@@ -12,7 +12,7 @@ mod servers;
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
-use leasehold::exit::Failure;
+use leasehold_node::exit::Failure;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -47,7 +47,7 @@ enum Command {
 }
 
 fn main() -> ExitCode {
-    leasehold::cli::respect_nohup();
+    leasehold_cli::respect_nohup();
     let ended = match Cli::parse().command {
         Command::Peers(arguments) => peers::run(&arguments),
         Command::Figures(arguments) => figures::run(&arguments),

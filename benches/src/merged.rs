@@ -11,12 +11,12 @@ use std::{env, io, thread};
 
 use clap::{Args, Subcommand};
 use leasehold::client::poll_group;
-use leasehold::config::Configuration;
-use leasehold::exit::{Exit, Failure};
+use leasehold::config::NodeConfig;
 use leasehold::state_machine::NotASnapshot;
 use leasehold::status::Standing;
-use leasehold::testbed::LocalServers;
 use leasehold::{Client, Node, StateMachine, merged};
+use leasehold_node::exit::{Exit, Failure};
+use leasehold_testbed::testbed::LocalServers;
 use spec::Slot;
 
 use crate::servers;
@@ -157,12 +157,12 @@ fn closed_loop(
 }
 
 fn serve(file: &Path) -> Result<(), Failure> {
-    let configuration = Configuration::load(file).map_err(Failure::usage)?;
-    let node = match configuration.base.groups {
-        1 => Node::start(&configuration.base, Counter(0)),
-        _ => Node::start_merged(&configuration, Counter(0), |_| {}),
+    let config = NodeConfig::load(file)?;
+    let node = match config.groups {
+        1 => Node::start(&config, Counter(0)),
+        _ => Node::start_merged(&config, Counter(0), |_| {}),
     };
-    let node = node.map_err(|error| Failure::new(error.exit(), error))?;
+    let node = node.map_err(Failure::from)?;
     io::copy(&mut io::stdin(), &mut io::sink()).map_err(Failure::runtime)?;
     node.stop().map_err(Failure::runtime)
 }

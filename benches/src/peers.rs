@@ -18,7 +18,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use clap::Args;
-use leasehold::exit::{Exit, Failure, print};
+use leasehold_node::exit::{Exit, Failure, print};
 
 use report::{Measurement, Report};
 use system::{Place, System};

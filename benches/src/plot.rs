@@ -1,19 +1,29 @@
-//! SVG plots in one style: linear or logarithmic axes with units and round ticks, a colour-blind-safe palette (Okabe and
-//! Ito), and lighter colours for dark mode.
+//! SVG plots in one style, drawn by plotters: linear or logarithmic axes with units, and a colour-blind-safe palette (Okabe and Ito).
 
-use std::fmt::Write;
+use std::ops::Range;
 
-/// Text height, legend row height, and a typical letter width, since no font metrics are available.
-const FONT_PX: f64 = 13.0;
-const ROW_PX: f64 = 20.0;
-const LETTER_PX: f64 = 6.9;
-/// Margins: left and bottom for the axis labels, right for the last tick.
-const LEFT_PX: f64 = 74.0;
-const BELOW_PX: f64 = 52.0;
-const RIGHT_PX: f64 = 24.0;
-/// The width of a legend's line sample, and the gap after an entry.
-const SWATCH_PX: f64 = 20.0;
-const GAP_PX: f64 = 18.0;
+use plotters::coord::Shift;
+use plotters::coord::combinators::LogCoord;
+use plotters::coord::ranged1d::{DefaultFormatting, KeyPointHint};
+use plotters::coord::types::RangedCoordf64;
+use plotters::element::DashedPathElement;
+use plotters::prelude::*;
+use plotters::style::text_anchor::{HPos, Pos, VPos};
+
+const FONT: (&str, u32) = ("sans-serif", 15);
+/// The height of a row of the legend, and the width of its sample of a line.
+const ROW_PX: i32 = 20;
+const SAMPLE_PX: i32 = 20;
+/// The room for the labels of the axes.
+const LEFT_PX: i32 = 70;
+const BELOW_PX: i32 = 44;
+/// The most ticks on an axis.
+const TICKS: usize = 7;
+/// The smallest value on a logarithmic axis.
+const LOG_MIN: f64 = 1e-9;
+
+type Area<'a> = DrawingArea<SVGBackend<'a>, Shift>;
+type Drawn = Result<(), DrawingAreaErrorKind<std::io::Error>>;
 
 /// Series colours. A given subject has the same colour in every plot.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -34,17 +44,16 @@ impl Colour {
     pub(crate) const OF_DATA: [Self; 7] =
         [Self::Blue, Self::Orange, Self::Green, Self::Pink, Self::Yellow, Self::Sky, Self::Violet];
 
-    /// In light mode and in dark mode.
-    fn modes(self) -> [&'static str; 2] {
+    fn rgb(self) -> RGBColor {
         match self {
-            Self::Grey => ["#59636E", "#9198A1"],
-            Self::Blue => ["#0072B2", "#4FA8E0"],
-            Self::Orange => ["#D55E00", "#F58A3C"],
-            Self::Green => ["#009E73", "#2FC79A"],
-            Self::Pink => ["#CC79A7", "#E39AC4"],
-            Self::Yellow => ["#B58900", "#E6C229"],
-            Self::Sky => ["#56B4E9", "#8FD0F5"],
-            Self::Violet => ["#7A4FB5", "#B08CE8"],
+            Self::Grey => RGBColor(0x59, 0x63, 0x6E),
+            Self::Blue => RGBColor(0x00, 0x72, 0xB2),
+            Self::Orange => RGBColor(0xD5, 0x5E, 0x00),
+            Self::Green => RGBColor(0x00, 0x9E, 0x73),
+            Self::Pink => RGBColor(0xCC, 0x79, 0xA7),
+            Self::Yellow => RGBColor(0xB5, 0x89, 0x00),
+            Self::Sky => RGBColor(0x56, 0xB4, 0xE9),
+            Self::Violet => RGBColor(0x7A, 0x4F, 0xB5),
         }
     }
 }
@@ -78,27 +87,25 @@ impl Series {
         Self { name: name.into(), colour, mark, points, intervals: Vec::new() }
     }
 
-    /// Draws the series through these pixel positions.
-    fn draw(&self, svg: &mut String, places: &[(f64, f64)]) {
-        let points = |from: &str, between: &str| -> String {
-            places.iter().map(|(x, y)| format!("{from}{x:.1} {y:.1}{between}")).collect()
-        };
-        // A zero-length line with round caps is a dot.
-        let mut dots = |px: u32, opacity: f64| {
-            let path = points("M", "h0");
-            let _ = write!(
-                svg,
-                "<path d=\"{path}\" stroke-width=\"{px}\" stroke-linecap=\"round\" opacity=\"{opacity}\"/>"
-            );
+    /// Draws the series through these pixels.
+    fn draw(&self, area: &Area<'_>, pixels: &[(i32, i32)]) -> Drawn {
+        let (colour, line) = (self.colour.rgb(), self.colour.rgb().stroke_width(2));
+        let dots = |radius: i32, opacity| {
+            pixels
+                .iter()
+                .try_for_each(|&at| area.draw(&Circle::new(at, radius, colour.mix(opacity).filled())))
         };
         match self.mark {
-            Mark::Cloud => return dots(3, 0.6),
-            Mark::LineWithDots | Mark::DashesWithDots => dots(7, 1.0),
+            Mark::Cloud => return dots(2, 0.6),
+            Mark::LineWithDots | Mark::DashesWithDots => dots(4, 1.0)?,
             Mark::Line | Mark::Dashes => {}
         }
-        let is_broken = matches!(self.mark, Mark::Dashes | Mark::DashesWithDots);
-        let dashes = if is_broken { " stroke-dasharray=\"6 4\"" } else { "" };
-        let _ = write!(svg, "<polyline points=\"{}\"{dashes}/>", points("", " "));
+        match self.mark {
+            Mark::Dashes | Mark::DashesWithDots => {
+                area.draw(&DashedPathElement::new(pixels.to_vec(), 6, 4, line))
+            }
+            _ => area.draw(&PathElement::new(pixels, line)),
+        }
     }
 }
 
@@ -115,11 +122,11 @@ pub(crate) enum Size {
 
 impl Size {
     /// Width and height in CSS pixels.
-    pub(crate) fn pixels(self) -> (f64, f64) {
+    pub(crate) fn pixels(self) -> (u32, u32) {
         match self {
-            Self::Wide => (760.0, 380.0),
-            Self::Half => (380.0, 290.0),
-            Self::Third => (252.0, 220.0),
+            Self::Wide => (760, 380),
+            Self::Half => (380, 290),
+            Self::Third => (252, 220),
         }
     }
 }
@@ -140,98 +147,76 @@ pub(crate) struct Plot {
 impl Plot {
     /// The plot as a complete SVG document, which can also be inlined in HTML.
     pub(crate) fn svg(&self) -> String {
-        let (width, height) = self.size.pixels();
-        let mut svg = format!(
-            "<svg class=\"plot\" xmlns=\"http://www.w3.org/2000/svg\" role=\"img\" width=\"{width}\" height=\"{height}\" \
-             viewBox=\"0 0 {width} {height}\">\n<title>{}</title>\n<style>{}</style>\n",
-            escaped(&self.title),
-            style_sheet()
-        );
-        let words = if self.moments.is_empty() { 0.0 } else { FONT_PX };
-        let top = self.draw_legend(&mut svg, width) + 14.0 + words;
-        let (right, bottom) = (width - RIGHT_PX, height - BELOW_PX);
+        let mut svg = String::new();
+        self.draw(&SVGBackend::with_string(&mut svg, self.size.pixels()).into_drawing_area())
+            .expect("drawing into a string cannot fail");
+        let style = "class=\"plot\" role=\"img\" style=\"max-width:100%;height:auto\"";
+        svg.replacen("<svg", &format!("<svg {style}"), 1).replacen(
+            '>',
+            &format!(">\n<title>{}</title>", escaped(&self.title)),
+            1,
+        )
+    }
+
+    fn draw(&self, area: &Area<'_>) -> Drawn {
+        area.fill(&WHITE)?;
+        let top = self.draw_legend(area)? + if self.moments.is_empty() { ROW_PX / 2 } else { ROW_PX };
         let points = || self.series.iter().flat_map(|series| &series.points);
         let xs = points().map(|point| point.0).chain(self.moments.iter().map(|moment| moment.0));
         let intervals = self.series.iter().flat_map(|series| &series.intervals);
         let ys = points().map(|point| point.1).chain(intervals.flat_map(|&(_, low, high)| [low, high]));
-        let (x, y) = (self.x.ruler(xs, [LEFT_PX, right]), self.y.ruler(ys, [bottom, top]));
-        for (at, value) in x.ticks() {
-            let _ = write!(svg, "<path class=\"grid\" d=\"M{at:.1} {top}V{bottom}\"/>");
-            text(&mut svg, (at, bottom + 18.0), "middle", &number(value));
-        }
-        for (at, value) in y.ticks() {
-            let _ = write!(svg, "<path class=\"grid\" d=\"M{LEFT_PX} {at:.1}H{right}\"/>");
-            text(&mut svg, (LEFT_PX - 6.0, at + 4.0), "end", &number(value));
-        }
-        let _ = write!(svg, "<path d=\"M{LEFT_PX} {top}V{bottom}H{right}\"/>");
-        text(&mut svg, (f64::midpoint(LEFT_PX, right), height - 10.0), "middle", &self.x.label);
-        let _ = write!(svg, "<g transform=\"translate(14 {}) rotate(-90)\">", f64::midpoint(top, bottom));
-        text(&mut svg, (0.0, 0.0), "middle", &self.y.label);
-        svg.push_str("</g>");
+        let mut chart = ChartBuilder::on(area)
+            .margin_top(top)
+            .margin_right(24)
+            .x_label_area_size(BELOW_PX)
+            .y_label_area_size(LEFT_PX)
+            .build_cartesian_2d(self.x.ruler(xs), self.y.ruler(ys))?;
+        chart
+            .configure_mesh()
+            .max_light_lines(0)
+            .bold_line_style(RGBColor(0xE1, 0xE4, 0xE8))
+            .label_style(FONT)
+            .x_desc(&self.x.label)
+            .y_desc(&self.y.label)
+            .x_label_formatter(&|&value| number(value))
+            .y_label_formatter(&|&value| number(value))
+            .draw()?;
+        let (Range { start: top, end: bottom }, grey) =
+            (chart.plotting_area().get_pixel_range().1, Colour::Grey.rgb());
         for (at, word) in &self.moments {
-            let at = x.place(*at);
-            let _ = write!(svg, "<path d=\"M{at:.1} {top}V{bottom}\" stroke-dasharray=\"3 3\"/>");
-            text(&mut svg, (at, top - 4.0), "start", word);
+            let (x, _) = chart.backend_coord(&(*at, chart.y_range().start));
+            area.draw(&DashedPathElement::new([(x, top), (x, bottom)], 3, 3, grey))?;
+            area.draw(&Text::new(word.as_str(), (x, top - ROW_PX + 4), FONT))?;
         }
         for series in &self.series {
-            let _ = write!(svg, "<g class=\"{:?}\">", series.colour);
-            for &(at, low, high) in &series.intervals {
-                let (at, low, high) = (x.place(at), y.place(low), y.place(high));
-                let _ =
-                    write!(svg, "<path d=\"M{at:.1} {low:.1}V{high:.1}m-5 0h10M{at:.1} {low:.1}m-5 0h10\"/>");
-            }
-            let places = series.points.iter().map(|&(at, value)| (x.place(at), y.place(value)));
-            series
-                .draw(&mut svg, &places.filter(|(x, y)| x.is_finite() && y.is_finite()).collect::<Vec<_>>());
-            svg.push_str("</g>\n");
+            let bar = |&(x, low, high)| ErrorBar::new_vertical(x, low, low, high, series.colour.rgb(), 10);
+            chart.draw_series(series.intervals.iter().map(bar))?;
+            let points = series.points.iter().filter(|(x, y)| x.is_finite() && y.is_finite());
+            series.draw(area, &points.map(|point| chart.backend_coord(point)).collect::<Vec<_>>())?;
         }
-        svg + "</svg>\n"
+        area.present()
     }
 
-    /// Draws one entry per name and style, wrapping as needed. Returns the legend's height.
-    fn draw_legend(&self, svg: &mut String, width: f64) -> f64 {
-        let mut told: Vec<&Series> = Vec::new();
-        let (mut at, mut row) = (LEFT_PX, 0.0);
+    /// Draws one entry per name and style above the chart, where it hides no data. Returns the legend's height.
+    fn draw_legend(&self, area: &Area<'_>) -> Result<i32, DrawingAreaErrorKind<std::io::Error>> {
+        let style = TextStyle::from(FONT).pos(Pos::new(HPos::Left, VPos::Center));
+        let (mut told, mut x, mut height) = (Vec::new(), i32::MAX, 0);
         for series in self.series.iter().filter(|series| !series.name.is_empty()) {
-            let look = |series: &Series| (series.name.clone(), series.colour, series.mark);
-            if told.iter().any(|other| look(other) == look(series)) {
+            if told.contains(&(&series.name, series.colour, series.mark)) {
                 continue;
             }
-            #[expect(clippy::cast_precision_loss, reason = "a name is short")]
-            let entry = SWATCH_PX + series.name.chars().count() as f64 * LETTER_PX + GAP_PX;
-            if at + entry > width && !told.is_empty() {
-                (at, row) = (LEFT_PX, row + ROW_PX);
+            told.push((&series.name, series.colour, series.mark));
+            let width = 2 * SAMPLE_PX + area.estimate_text_size(&series.name, &style)?.0.cast_signed();
+            if x.saturating_add(width) > area.dim_in_pixel().0.cast_signed() {
+                (x, height) = (LEFT_PX, height + ROW_PX);
             }
-            let y = row + 12.0;
-            let _ = write!(svg, "<g class=\"{:?}\">", series.colour);
-            series.draw(svg, &[(at, y), (at + SWATCH_PX - 6.0, y)]);
-            svg.push_str("</g>");
-            text(svg, (at + SWATCH_PX, y + 4.0), "start", &series.name);
-            told.push(series);
-            at += entry;
+            let y = height - ROW_PX / 2;
+            series.draw(area, &[(x, y), (x + SAMPLE_PX - 6, y)])?;
+            area.draw(&Text::new(series.name.as_str(), (x + SAMPLE_PX, y), &style))?;
+            x += width;
         }
-        if told.is_empty() { 0.0 } else { row + ROW_PX }
+        Ok(height)
     }
-}
-
-fn text(svg: &mut String, (x, y): (f64, f64), anchor: &str, text: &str) {
-    let _ = write!(svg, "<text x=\"{x:.1}\" y=\"{y:.1}\" text-anchor=\"{anchor}\">{}</text>", escaped(text));
-}
-
-/// Shapes inherit their group's colour, which changes in dark mode.
-fn style_sheet() -> String {
-    let colours = |mode: usize| -> String {
-        let all = Colour::OF_DATA.into_iter().chain([Colour::Grey]);
-        all.map(|colour| format!(".plot .{colour:?}{{stroke:{}}}", colour.modes()[mode])).collect()
-    };
-    format!(
-        ".plot{{max-width:100%;height:auto;font:{FONT_PX}px sans-serif;fill:none;stroke:#6E7781}}\
-         .plot g{{stroke-width:2}}.plot text{{fill:#1F2328;stroke:none}}.plot .grid{{stroke:#E1E4E8}}{}\
-         @media screen and (prefers-color-scheme:dark){{.plot{{stroke:#7D8590}}.plot text{{fill:#E6EDF3}}\
-         .plot .grid{{stroke:#30363D}}{}}}",
-        colours(0),
-        colours(1)
-    )
 }
 
 /// Escapes text for HTML and XML.
@@ -251,35 +236,33 @@ pub(crate) struct Axis {
     ticks: Option<Vec<f64>>,
 }
 
-/// The smallest value on a logarithmic axis.
-const LOG_MIN: f64 = 1e-9;
-/// About how many steps an axis has.
-const STEPS: f64 = 6.0;
-/// A logarithmic axis that spans fewer decades gets intermediate ticks.
-const DECADES_MANY: f64 = 2.5;
-
-/// An axis mapped to a pixel range. On a logarithmic axis, `ends` and `ticks` are logarithms.
-#[derive(Clone, Debug)]
+/// One of plotters' two scales, so that one type serves both kinds of axis.
 struct Ruler {
     is_log: bool,
-    ends: [f64; 2],
-    ticks: Vec<f64>,
-    pixels: [f64; 2],
+    range: Range<f64>,
+    ticks: Option<Vec<f64>>,
 }
 
-impl Ruler {
-    fn place(&self, value: f64) -> f64 {
-        self.pixel(if self.is_log { value.max(LOG_MIN).log10() } else { value })
+impl Ranged for Ruler {
+    type FormatOption = DefaultFormatting;
+    type ValueType = f64;
+
+    fn map(&self, value: &f64, pixels: (i32, i32)) -> i32 {
+        match self.is_log {
+            true => LogCoord::from(self.range().log_scale()).map(&value.max(LOG_MIN), pixels),
+            false => RangedCoordf64::from(self.range()).map(value, pixels),
+        }
     }
 
-    fn pixel(&self, at: f64) -> f64 {
-        let ([from, to], [first, last]) = (self.ends, self.pixels);
-        first + (at - from) / (to - from) * (last - first)
+    fn key_points<Hint: KeyPointHint>(&self, _: Hint) -> Vec<f64> {
+        self.ticks.clone().unwrap_or_else(|| match self.is_log {
+            true => LogCoord::from(self.range().log_scale()).key_points(TICKS),
+            false => RangedCoordf64::from(self.range()).key_points(TICKS),
+        })
     }
 
-    /// Where each tick is, and its value.
-    fn ticks(&self) -> impl Iterator<Item = (f64, f64)> {
-        self.ticks.iter().map(|&at| (self.pixel(at), if self.is_log { 10_f64.powf(at) } else { at }))
+    fn range(&self) -> Range<f64> {
+        self.range.clone()
     }
 }
 
@@ -305,50 +288,25 @@ impl Axis {
         Self { ticks: Some(ticks.into_iter().collect()), reach: Vec::new(), ..self }
     }
 
-    fn ruler(&self, values: impl Iterator<Item = f64>, pixels: [f64; 2]) -> Ruler {
-        let place = |value: f64| if self.is_log { value.max(LOG_MIN).log10() } else { value };
+    /// A range around these values, with a little room at its ends.
+    fn ruler(&self, values: impl Iterator<Item = f64>) -> Ruler {
         let given = self.reach.iter().chain(self.ticks.iter().flatten()).copied();
-        let places = values.chain(given).filter(|value| value.is_finite()).map(place);
-        let (low, high) = places.fold((f64::MAX, f64::MIN), |(low, high), at| (low.min(at), high.max(at)));
-        let (low, high) = if low > high { (0.0, 1.0) } else { (low, high) };
-        let high = if high - low < 1e-12 { low + 1.0 } else { high };
-        let (ends, ticks) = match &self.ticks {
-            Some(ticks) => {
-                let margin = (high - low) * 0.05;
-                ([low - margin, high + margin], ticks.iter().copied().map(place).collect())
+        let values = values.chain(given).filter(|value| value.is_finite());
+        let (low, high) = values.fold((f64::MAX, f64::MIN), |(low, high), at| (low.min(at), high.max(at)));
+        let (low, high) = if low > high { (1.0, 1.0) } else { (low, high) };
+        let room = if high > low { (high - low) / 25.0 } else { 1.0 };
+        let range = match (self.is_log, &self.ticks) {
+            (true, Some(_)) => low.max(LOG_MIN) / 1.2..high.max(LOG_MIN) * 1.2,
+            // Whole decades, so that there are two ticks at least.
+            (true, None) => {
+                let [low, high] = [low, high].map(|end| end.max(LOG_MIN).log10());
+                10_f64.powf(low.floor())..10_f64.powf(high.ceil().max(low.floor() + 1.0)) * 1.01
             }
-            None if self.is_log => logarithmic(low, high),
-            None => linear(low, high),
+            (false, Some(_)) => low - room..high + room,
+            (false, None) => low..high + room,
         };
-        Ruler { is_log: self.is_log, ends, ticks, pixels }
+        Ruler { is_log: self.is_log, range, ticks: self.ticks.clone() }
     }
-}
-
-/// The ends of an axis, and its ticks.
-fn linear(low: f64, high: f64) -> ([f64; 2], Vec<f64>) {
-    let least = (high - low) / STEPS;
-    let decade = 10_f64.powf(least.log10().floor());
-    let part = [1.0, 2.0, 2.5, 5.0].into_iter().find(|part| part * decade >= least * 0.999);
-    let step = part.unwrap_or(10.0) * decade;
-    let (from, to) = ((low / step).floor() * step, (high / step - 1e-9).ceil() * step);
-    ([from, to], steps(from, to, step))
-}
-
-/// Ticks at powers of ten, and also at two and five times those if there are few decades.
-fn logarithmic(low: f64, high: f64) -> ([f64; 2], Vec<f64>) {
-    let parts: &[f64] = if high - low > DECADES_MANY { &[1.0] } else { &[1.0, 2.0, 5.0] };
-    let decades = steps(low.floor() - 1.0, high.ceil() + 1.0, 1.0);
-    let ticks = decades.into_iter().flat_map(|decade| parts.iter().map(move |part| decade + part.log10()));
-    let mut ticks: Vec<_> = ticks.collect();
-    let from = ticks.iter().copied().filter(|&tick| tick <= low + 1e-9).fold(low.floor(), f64::max);
-    let to = ticks.iter().copied().filter(|&tick| tick >= high - 1e-9).fold(high.ceil(), f64::min);
-    ticks.retain(|tick| (from - 1e-9..=to + 1e-9).contains(tick));
-    ([from, to], ticks)
-}
-
-fn steps(from: f64, to: f64, step: f64) -> Vec<f64> {
-    let next = |last: &f64| Some(last + step).filter(|next| *next <= to + step * 1e-6);
-    std::iter::successors(Some(from), next).collect()
 }
 
 /// Formats a number with thousands separators and only the significant decimals.
@@ -398,27 +356,11 @@ mod tests {
             assert!(svg.contains(part), "{part}");
         }
         for tick in [">1<", ">10<", ">100<", ">1,000<", ">400<"] {
-            assert!(svg.contains(tick), "{tick}");
+            assert!(svg.replace('\n', "").contains(tick), "{tick}: {svg}");
         }
         assert!(!svg.contains("NaN"));
         let empty = Plot { series: Vec::new(), moments: Vec::new(), ..plot }.svg();
         assert!(empty.contains("clients") && !empty.contains("NaN"));
-    }
-
-    fn words(axis: &Axis, values: &[f64]) -> Vec<String> {
-        axis.ruler(values.iter().copied(), [0.0, 1.0]).ticks().map(|(_, value)| number(value)).collect()
-    }
-
-    #[test]
-    fn ticks_are_round_and_reach_around_all_values() {
-        assert_eq!(words(&Axis::linear(""), &[0.0, 11.3]), ["0", "2", "4", "6", "8", "10", "12"]);
-        assert_eq!(words(&Axis::linear(""), &[0.1, 0.58]), ["0", "0.1", "0.2", "0.3", "0.4", "0.5", "0.6"]);
-        assert_eq!(words(&Axis::log(""), &[3.0, 40.0]), ["2", "5", "10", "20", "50"]);
-        assert_eq!(words(&Axis::log(""), &[0.3, 4000.0]), ["0.1", "1", "10", "100", "1,000", "10,000"]);
-        assert_eq!(words(&Axis::linear("").with_ticks([3.0, 15.0]), &[7.0]), ["3", "15"]);
-        for values in [&[][..], &[5.0, 5.0], &[f64::NAN]] {
-            assert!(words(&Axis::linear(""), values).len() > 1 && words(&Axis::log(""), values).len() > 1);
-        }
     }
 
     #[test]

@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use leasehold::config::NodeConfig;
-use leasehold::exit::{Exit, Failure};
 use leasehold::kv::Store;
 use leasehold::node::Node;
-use leasehold::testbed::LocalServers;
 use leasehold::testbed::free_addresses;
+use leasehold_node::exit::{Exit, Failure};
+use leasehold_testbed::testbed::LocalServers;
 
 /// The line on standard input that makes a server stand for election.
 const STAND: &str = "stand";
@@ -27,10 +27,10 @@ pub(crate) struct Arguments {
 
 /// Runs one server.
 pub(crate) fn serve(arguments: &Arguments) -> Result<Exit, Failure> {
-    let config = NodeConfig::load(&arguments.config).map_err(Failure::usage)?;
+    let config = NodeConfig::load(&arguments.config)?;
     let initial_groups = config.groups;
     let node = Node::start_groups(&config, move |group| Store::shard(group, initial_groups), |_| {})
-        .map_err(|error| Failure::new(error.exit(), error))?;
+        .map_err(Failure::from)?;
     for line in std::io::stdin().lock().lines().map_while(Result::ok) {
         if line == STAND {
             node.campaign();

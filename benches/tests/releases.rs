@@ -2,6 +2,7 @@
 
 #[path = "../../impl/tests/releases/command_lines.rs"]
 mod command_lines;
+#[expect(dead_code, reason = "the benches store no data")]
 #[path = "../../impl/tests/releases/recorded.rs"]
 mod recorded;
 

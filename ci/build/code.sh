@@ -22,10 +22,10 @@ built_files=$(git ls-files -- ':(glob)**/target/**')
 echo "all code is formatted"
 ci/cluster/planted.sh --check
 ci/build/scripts.sh
-# Released programs may use these where they are.
-readonly HIDDEN_MAX=134
-hidden=$(($(git grep 'doc(hidden)' -- '*.rs' | wc -l) - $(git grep '^pub mod internal;' -- '*.rs' | wc -l)))
-((hidden <= HIDDEN_MAX)) || fail "a new hidden item belongs to its crate's module \`internal\`"
+readonly HIDDEN_MAX=19
+hidden=$(git grep 'doc(hidden)' -- '*.rs' | wc -l)
+((hidden <= HIDDEN_MAX)) || fail "$hidden items are hidden from the docs: let the facade leave them out instead"
+! git grep -n '#\[deprecated' -- '*.rs' || fail "delete these, and put the upgrade step into the changelog"
 ! git grep -n '#\[test\]' -- model/src model/checker/src || fail "these tests never run (model/Cargo.toml): they belong to model/tests"
 # Up to its tests, no other file asks which system it is built for.
 asking=$(git ls-files -z -- '*.rs' ':!*system.rs' ':!*tests*' |

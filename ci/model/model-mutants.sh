@@ -17,7 +17,7 @@ readonly VERSION=27.1.0 SEED=${SEED:-1} SAMPLE=60 EXPLAINED=$PWD/ci/model/model-
 readonly CPU_SECONDS_MAX=600 MEMORY_BYTES_MAX=8000000000
 # What the check never calls, by design: sharding and merging (`model groups` has them), old names, helpers of tests, text, bytes, and
 # two questions that only an operator asks.
-readonly LEFT_OUT='^spec/src/(extensions/(shard|merge)|deprecated|internal|testing)\.rs|Debug for|Display for|Serialize for|Deserialize<|Visitor<|Slot::is_none|for Sessions>::from|Epoch::refuses|may_be_switched_off|forget_expired'
+readonly LEFT_OUT='^spec/src/(extensions/(shard|merge)|internal|testing)\.rs|Debug for|Display for|Serialize for|Deserialize<|Visitor<|Slot::is_none|for Sessions>::from|Epoch::refuses|may_be_switched_off|forget_expired'
 
 if [[ $(cargo mutants --version 2>/dev/null) != "cargo-mutants $VERSION" ]]; then
     echo "installing cargo-mutants $VERSION" >&2

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # The checks of releases that need git's history. Without an argument, both of these:
 #
-# ci/release/releases.sh examples: the last release's examples compile in a package of their own, with and without default features.
+# ci/release/releases.sh examples: the last release's examples compile in a package of their own, after the changelog's steps.
 #
 # ci/release/releases.sh upgrade: a loaded cluster of the last release is upgraded one server at a time, with one group and with three, and no
-# acknowledged write may be lost. The recorded Python examples run against the result. OLD=PROGRAM and NEW=PROGRAM name a `leasehold` to use.
+# acknowledged write may be lost. That release's Python example runs against the result. OLD=PROGRAM and NEW=PROGRAM name a `leasehold` to use.
 #
 # ci/release/releases.sh record [PART...]: records the commit that is checked out as a release, in tests/golden/COMMIT of impl, model and benches.
 # The parts are `commands`, `files` and `keys`. PROGRAMS=DIRECTORY has its `leasehold`, `model` and `benches`, if they are built.
@@ -28,23 +28,21 @@ need_redis_py() {
 take_examples() {
     local release=$1 package=$2 paths file
     git cat-file -e "$release" || fail "commit $release is not in this clone: git fetch --unshallow"
-    mapfile -t paths < <(git ls-tree --name-only "$release" {impl,impl/compat,model,spec}/examples impl/testkit/programs)
+    mapfile -t paths < <(git ls-tree --name-only "$release" {impl,model,spec}/examples)
     git archive --prefix "$release/" "$release" "${paths[@]}" | tar --extract --directory "$package"
+    find "$package/$release" -name '*.rs' -exec sed -E -i -f ci/release/releases/steps.sed {} +
     git grep --files-with-matches '^fn main(' "$release" -- "${paths[@]}" | while IFS=: read -r _ file; do
         printf '[[example]]\nname = "of_%s"\npath = "%s"\ntest = true\n' "${release}_${file//[\/.]/_}" "$release/$file"
-        [[ $file != */detection.rs ]] || echo 'required-features = ["variants"]'
     done
 }
 
 examples() {
-    local package=$directory/examples features
+    local package=$directory/examples
     rm -rf "$package" && mkdir "$package"
     cp Cargo.lock "$package"
     sed "s,CHECKOUT,$PWD," ci/release/releases/examples.toml >"$package/Cargo.toml"
     take_examples "$LAST_RELEASE" "$package" >>"$package/Cargo.toml"
-    for features in '' leasehold/default leasehold/cli,leasehold/sim,leasehold/testbed variants; do
-        cargo check --quiet --keep-going --all-targets --features "$features" --manifest-path "$package/Cargo.toml" --target-dir "${CARGO_TARGET_DIR:-target}"
-    done
+    cargo check --quiet --keep-going --all-targets --manifest-path "$package/Cargo.toml" --target-dir "${CARGO_TARGET_DIR:-target}"
     echo "$(grep -cF '[[example]]' "$package/Cargo.toml") released examples compile"
 }
 
@@ -57,8 +55,9 @@ upgrade() {
     fi
     need_redis_py
     [[ -n $new ]] || new=$(built leasehold)
+    git show "$LAST_RELEASE:impl/examples/lock.py" >"$directory/lock.py"
     for groups in 1 3; do
-        ci/release/releases/upgrade.py "$old" "$new" "$groups" impl/tests/golden/*/programs/lock.py
+        ci/release/releases/upgrade.py "$old" "$new" "$groups" "$directory/lock.py"
     done
     if [[ $EUID -eq 0 ]]; then LEASEHOLD=$new ci/cluster/wide.sh upgrade "$old"; else echo "not on a slow link: that needs root"; fi
 }

@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 use std::error::Error;
 use std::{env, io, process};
 
-use leasehold::config::Configuration;
+use leasehold::config::NodeConfig;
 use leasehold::node::{Notice, Orderer};
 use leasehold::spec::Slot;
 use leasehold::state_machine::NotASnapshot;
@@ -91,7 +91,7 @@ fn serve() -> Result<(), Box<dyn Error>> {
     };
     match &env::args_os().skip(1).collect::<Vec<_>>()[..] {
         [role, file] if role == "execute" => {
-            let node = Node::start_merged(&Configuration::load(file.as_ref())?, Accounts::default(), alarms)?;
+            let node = Node::start_merged(&NodeConfig::load(file.as_ref())?, Accounts::default(), alarms)?;
             for line in io::stdin().lines() {
                 let line = line?;
                 let answer = match line.strip_prefix("balance ") {
@@ -103,7 +103,7 @@ fn serve() -> Result<(), Box<dyn Error>> {
             Ok(node.stop()?)
         }
         [role, file] if role == "order" => {
-            let orderer = Orderer::start(&Configuration::load(file.as_ref())?, alarms)?;
+            let orderer = Orderer::start(&NodeConfig::load(file.as_ref())?, alarms)?;
             io::copy(&mut io::stdin(), &mut io::sink())?;
             Ok(orderer.stop()?)
         }

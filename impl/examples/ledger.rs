@@ -8,7 +8,7 @@ use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::{env, process};
 
-use leasehold::config::Configuration;
+use leasehold::config::NodeConfig;
 use leasehold::node::Notice;
 use leasehold::spec::Slot;
 use leasehold::state_machine::{Frozen, NotASnapshot};
@@ -170,18 +170,18 @@ fn main() {
 
 /// Runs one server until its input ends.
 fn serve(file: &Path) -> Result<()> {
-    let configuration = Configuration::load(file)?;
+    let config = NodeConfig::load(file)?;
     // Beside the log, so that the two are lost, or set aside by `leasehold recover`, together.
-    let path = configuration.base.data.join("ledger.redb");
+    let path = config.data.join("ledger.redb");
     let ledger = Ledger::open(&path).map_err(|error| format!("{}: {error}", path.display()))?;
     let alarms = |notice: &Notice| {
         if let Notice::Alarm(alarm) = notice {
             eprintln!("alarm: {alarm}");
         }
     };
-    let node = match configuration.base.groups {
-        1 => Node::start_with(&configuration.base, ledger, alarms)?,
-        _ => Node::start_merged(&configuration, ledger, alarms)?,
+    let node = match config.groups {
+        1 => Node::start_with(&config, ledger, alarms)?,
+        _ => Node::start_merged(&config, ledger, alarms)?,
     };
     for line in io::stdin().lines() {
         let line = line?;
@@ -198,7 +198,7 @@ fn serve(file: &Path) -> Result<()> {
 }
 
 fn restore(file: &Path, from: &Path) -> Result<()> {
-    Ok(backup::restore(&Configuration::load(file)?.base, from)?)
+    Ok(backup::restore(&NodeConfig::load(file)?, from)?)
 }
 
 fn salvage(directories: &[PathBuf], to: &Path) -> Result<()> {

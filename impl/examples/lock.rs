@@ -6,15 +6,15 @@
 //! `cargo run -p leasehold --example lock`. `lock.py` beside it does the same from Python.
 
 use std::error::Error;
+use std::hash::{BuildHasher, RandomState};
 use std::thread;
 use std::time::Duration;
 
 use leasehold::Node;
-use leasehold::client::{Client, ClientError};
+use leasehold::client::Client;
 use leasehold::config::NodeConfig;
 use leasehold::data;
 use leasehold::kv::{Action, Condition, Lifetime, Outcome, Step, Store};
-use leasehold::rng::Rng;
 use leasehold::testbed::free_addresses;
 
 /// How long a holder may go without renewing its lock.
@@ -33,8 +33,8 @@ struct Lock {
 
 impl Lock {
     /// Waits until the lock is free, and takes it.
-    fn acquire(client: &Client, name: &'static str) -> Result<Self, ClientError> {
-        let holder = Rng::from_system().next_u64().to_string().into_bytes();
+    fn acquire(client: &Client, name: &'static str) -> Result<Self, leasehold::Error> {
+        let holder = RandomState::new().hash_one(name).to_string().into_bytes();
         loop {
             let put = Action::Put { value: holder.clone(), lifetime: TERM };
             let put = Step::new(name, put).only_if(Condition::Absent);
@@ -47,16 +47,16 @@ impl Lock {
     }
 
     /// Extends the lock by a term. Returns false if it was already lost.
-    fn renew(&self, client: &Client) -> Result<bool, ClientError> {
+    fn renew(&self, client: &Client) -> Result<bool, leasehold::Error> {
         self.if_held(client, Action::Live(TERM))
     }
 
     /// Releases the lock. Returns false if it was already lost.
-    fn release(self, client: &Client) -> Result<bool, ClientError> {
+    fn release(self, client: &Client) -> Result<bool, leasehold::Error> {
         self.if_held(client, Action::Delete)
     }
 
-    fn if_held(&self, client: &Client, action: Action) -> Result<bool, ClientError> {
+    fn if_held(&self, client: &Client, action: Action) -> Result<bool, leasehold::Error> {
         let step = Step::new(self.name, action).only_if(Condition::Equals(self.holder.clone()));
         Ok(client.store().steps(vec![step]).wait()?.1 == [Outcome::Done])
     }

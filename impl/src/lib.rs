@@ -6,13 +6,13 @@
 //! | to | use |
 //! | --- | --- |
 //! | define your state and its updates | [`StateMachine`] |
-//! | configure a server | [`NodeConfig`], or [`Configuration`](config::Configuration) to read a file |
+//! | configure a server | [`NodeConfig`], which can [`load`](NodeConfig::load) a file |
 //! | create its data directory, once | [`data::init`] |
 //! | run it | [`Node`] |
 //! | propose and read, from any thread or task | [`Handle`](node::Handle), whose results are [`Pending`](pending::Pending) |
 //! | read the state that your program shares with its machine | [`Handle::read_fresh`](node::Handle::read_fresh) |
 //! | propose and read from another process | [`Client`] |
-//! | find out why something failed | [`Reason`], and [`Stopped`](server::Stopped) if a node has ended |
+//! | find out why something failed | [`Error`] |
 //! | test your machine under faults | [`Simulation`](sim::Simulation) |
 //! | back up and restore | [`backup`] |
 //! | spread the load over several leaders | [`merged`] |
@@ -98,39 +98,71 @@
 //! # Packages
 //!
 //! This package is the command `leasehold`, and a facade over smaller ones. `leasehold-node` has everything below under the same names,
-//! except [`sim`] (in `leasehold-testkit`), [`testbed`] (in `leasehold-testbed`), [`pending`] (in `leasehold-store`) and [`server`] (in
-//! `leasehold-engine`). A program that is only a client needs only `leasehold-store`.
-//!
-//! Later releases add no fields to [`NodeConfig`] and no variants to the released error enums. New settings go to
-//! [`Configuration`](config::Configuration), and new failures to [`Reason`], which an error's `reason()` returns.
+//! except [`sim`] (in `leasehold-testkit`) and [`testbed`] (in `leasehold-testbed`). A program that is only a client needs only
+//! `leasehold-store`. Whatever else those packages export serves Leasehold itself, and may change in any release.
 
 #![warn(missing_docs)]
 
 #[doc(inline)]
-pub use leasehold_engine::{reason::Reason, server, state_machine, state_machine::StateMachine, status};
+pub use leasehold_engine::error::{Error, ErrorKind};
 #[doc(inline)]
-pub use leasehold_node::{backup, config, config::NodeConfig, data, merged, node, node::Node};
+pub use leasehold_engine::{state_machine, status};
 #[doc(inline)]
-pub use leasehold_store::{admin, client, client::Client, kv, kv::Store, pending};
+pub use leasehold_node::{backup, data, merged};
 #[doc(inline)]
-pub use leasehold_testbed::testbed;
+pub use leasehold_store::admin;
 #[doc(inline)]
 pub use leasehold_testkit::sim;
 // For the example `detection`, because a dev-dependency cannot be optional.
 #[cfg(feature = "variants")]
 use model as _;
 pub use spec;
+#[doc(no_inline)]
+pub use {client::Client, config::NodeConfig, kv::Store, node::Node, state_machine::StateMachine};
 
-// Released paths. They are documented in the crates that define them.
-#[doc(hidden)]
-pub use {
-    leasehold_cli as cli,
-    leasehold_engine::{
-        clock, generation, handlers, host, members, names, payload, rng, settings, storage, telemetry,
-        timers, trace, wire,
-    },
-    leasehold_node::frontend::{page, redis},
-    leasehold_node::{exit, memory_log, refound},
-    leasehold_testbed::load,
-    leasehold_testkit::fuzzing,
-};
+/// A UDP client, for the key-value store or your own state machine. Its clones share a socket, and any number of operations may be
+/// in flight.
+pub mod client {
+    #[doc(inline)]
+    pub use leasehold_store::client::{
+        Client, Destination, REQUEST_BYTES_MAX, Stale, StoreClient, TIMEOUT, feed, groups, poll_group,
+        poll_status, settings, successor,
+    };
+}
+
+/// A node's configuration.
+pub mod config {
+    #[doc(inline)]
+    pub use leasehold_node::config::{
+        NodeConfig, RedisAddress, RedisClient, RedisOrder, RedisTls, ServerKeys, Warning,
+    };
+}
+
+/// The key-value store: a map from byte strings to byte strings, with conditions, transactions and lifetimes.
+///
+/// A key with a lifetime lives at least that long by the leader's clock, and at most half a second longer unless the leader changes.
+pub mod kv {
+    #[doc(inline)]
+    pub use leasehold_store::kv::{
+        Action, Change, Condition, Entry, GROUPS_MAX, Guard, Key, Lifetime, Listing, Outcome, Question,
+        Reply, STEPS_MAX, Step, Store, Unsteady, Usage, partition_of,
+    };
+}
+
+/// A server on a thread of its own: start it, propose, read, stop.
+pub mod node {
+    #[doc(inline)]
+    pub use leasehold_node::node::{Applied, FreshRead, GROUP, Handle, Node, Notice, Orderer};
+}
+
+/// The result of an operation in flight, for a thread or a task.
+pub mod pending {
+    #[doc(inline)]
+    pub use leasehold_store::pending::{Pending, wait};
+}
+
+/// Help for tests with real servers on one computer.
+pub mod testbed {
+    #[doc(inline)]
+    pub use leasehold_testbed::testbed::free_addresses;
+}

@@ -1,5 +1,5 @@
 //! The `leasehold` command.
 
 fn main() -> std::process::ExitCode {
-    leasehold::cli::run("leasehold")
+    leasehold_cli::run("leasehold")
 }

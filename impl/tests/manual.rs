@@ -27,8 +27,8 @@ fn setting(field: &str, comment: &str) -> Option<String> {
         Some((meaning, default)) => (meaning, default.trim_end_matches('.').into()),
         None => (comment, default_of(name)),
     };
-    // No file has the first two, and the last is deprecated.
-    (!["base", "resolver", "memory_log"].contains(&name)).then(|| format!("`{name}` | {default} |{meaning}"))
+    // No file has the resolver.
+    (name != "resolver").then(|| format!("`{name}` | {default} |{meaning}"))
 }
 
 /// The default of a setting whose comment names none.
@@ -57,8 +57,7 @@ fn commands() -> String {
 
 #[test]
 fn the_reference_has_every_command_setting_and_exit_code() {
-    let settings = rows(include_str!("../node/src/config.rs"), "struct NodeConfig {", setting)
-        + &rows(include_str!("../node/src/config/configuration.rs"), "struct Configuration {", setting);
+    let settings = rows(include_str!("../node/src/config.rs"), "struct NodeConfig {", setting);
     let codes = rows(include_str!("../node/src/exit.rs"), "enum Exit {", |variant, comment| {
         Some(format!("{} |{comment}", variant.split_once(" = ")?.1.trim_end_matches(',')))
     });

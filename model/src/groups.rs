@@ -100,7 +100,7 @@ pub fn shortest_run(told: &Told) -> Option<Vec<String>> {
     })
 }
 
-/// A model in one scope, under one variant or none. The two public models keep their released types.
+/// A model in one scope, under one variant or none.
 #[derive(Clone, Copy, Debug)]
 struct System<S, V> {
     scope: S,

@@ -16,5 +16,3 @@ pub mod solver;
 pub mod words;
 
 // Their paths in the first release.
-#[doc(hidden)]
-pub use crate::machine::{SOURCES, ast, machines, read, sexpr, without};

@@ -7,9 +7,6 @@ pub mod compare;
 pub mod projection;
 pub mod value;
 
-#[doc(hidden)] // Its path in the first release.
-pub use crate::scope::TLC_SCOPES as SCOPES;
-
 use std::fmt::Write;
 
 use spec::{Phase, Rules, ServerId, ServerSet};

@@ -5,22 +5,22 @@ use std::mem::discriminant;
 
 use model::exit::Exit;
 use model::scope::{self, Reductions, Scope, generated};
-use model::search::{self, Engine, Outcome, Progress, Request};
+use model::search::{self, Engine, Outcome, Progress, Request, reachable};
 use model::step::Input;
-use model::system::branch_coverage::branches;
+use model::system::branch_coverage::{branches, message_kinds};
+use model::system::quorums::disjoint_quorums;
 use model::system::{Action, System};
 use model::tell::{report, why};
 use model::variants::{self, Variant};
-use model_checker::internal::{disjoint_quorums, message_kinds, reachable};
 use spec::{Membership, ServerId};
 
 use crate::ask::ENGINES;
 use crate::command::printed;
 use crate::probes::scope;
 
-fn explore(engine: Engine, scope: &Scope) -> Outcome {
-    let request = Request { all: true, ..Request::new(vec![scope.clone()], Variant::Correct, 1) };
-    search::explore_by(engine.into(), &request, 0, &Progress::new(1))
+fn explore(engine: Engine, scope: &Scope, variant: Variant) -> Outcome {
+    let request = Request { all: true, ..Request::new(vec![scope.clone()], variant, 1) };
+    search::explore(engine.into(), &request, 0, &Progress::new(1))
 }
 
 #[test]
@@ -30,8 +30,11 @@ fn every_engine_finds_the_run_to_a_panic_and_to_an_unequal_batch() {
     {
         let variant = variants::find(name).unwrap();
         for engine in ENGINES {
-            let outcome =
-                explore(engine, &variants::apply(Some(variant), scope::named(variant.scope).unwrap()));
+            let outcome = explore(
+                engine,
+                &variants::apply(Some(variant), scope::named(variant.scope).unwrap()),
+                variant.variant,
+            );
             let runs: Vec<_> = outcome.verdicts.iter().filter_map(|it| it.counterexample.as_ref()).collect();
             assert_eq!(
                 runs.iter().map(|run| run.property).collect::<Vec<_>>(),
@@ -60,7 +63,7 @@ fn symmetry_is_given_up_just_where_servers_or_updates_differ() {
     let waiting = Scope { servers: 2, slots: 2, forward: true, ..alike.clone() };
     for (scope, expected) in [(alike, (false, false)), (cut, (true, false)), (waiting, (false, true))] {
         for engine in ENGINES {
-            let outcome = explore(engine, &scope);
+            let outcome = explore(engine, &scope, Variant::Correct);
             let limits = outcome.scope.limits;
             assert!(outcome.complete() && outcome.holds());
             assert_eq!((limits.distinct_servers, limits.distinct_updates), expected, "{engine:?}");
@@ -94,7 +97,7 @@ fn the_default_check_names_a_kind_of_message_that_no_scope_delivered() {
     let passed = |scope: &Scope| Outcome {
         scope: scope.clone(),
         exercised: exercised.clone(),
-        ..explore(Engine::Reduced, &tiny)
+        ..explore(Engine::Reduced, &tiny, Variant::Correct)
     };
     let outcomes: Vec<_> = default.map(passed).collect();
     assert_eq!(

@@ -210,20 +210,6 @@ fn a_run_of_staterights_checker_that_is_cut_short_is_no_pass() {
 }
 
 #[test]
-fn the_first_releases_flags_still_work() {
-    let flags = "check --json --engine own --servers 2 --slots 0 --views 1 --updates 0 --crashes 1 --compactions 1 --lease";
-    let report = json(&flags.split(' ').collect::<Vec<_>>(), Exit::Done);
-    let bounds = &report["scopes"][0]["bounds"];
-    let given =
-        ["servers", "slots", "views", "updates", "crashes", "compactions", "rounds"].map(|key| &bounds[key]);
-    assert_eq!(given, [2, 0, 1, 0, 1, 1, 1]);
-    assert_eq!(bounds["lease"]["grant_term"], 6);
-    assert!(printed(&["check", "evicted", "--profile"], Exit::Done).contains("ns a transition  expand"));
-    assert!(refused(&["check", "evicted", "--servers", "2"]).contains("--servers"));
-    assert!(refused(&["check", "--servers", "2", "--views", "3"]).contains("3 views need"));
-}
-
-#[test]
 fn a_reader_that_goes_away_is_no_error() {
     let mut child =
         command(&["check", "--list"]).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
@@ -520,11 +506,11 @@ fn prove_credits_each_solver_with_what_it_proved_and_shows_why_one_failed() {
 
 #[test]
 fn a_scope_file_in_another_encoding_or_with_a_look_alike_is_refused_with_the_cause() {
-    let utf16: Vec<_> = "\u{feff}slots = 1\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let utf16: Vec<_> = "\u{feff}slots = 1\nvues = 2\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
     let path = directory("encodings").join("scope.toml");
     for (bytes, cause) in [
-        (&utf16[..], "in UTF-16: save it as UTF-8"),
-        (b"slots = 1\n# f\xFCr\n", "line 2 is in another encoding"),
+        (&utf16[..], "vues"),
+        (b"slots = 1\n# f\xFCr\n", "line 2 is damaged, or in an encoding"),
         ("\u{feff}slots =\u{a0}1\n".as_bytes(), "column 8 has a no-break space (U+00A0)"),
         ("slots = 1\nlike = \u{201c}lease\u{201d}\n".as_bytes(), "column 8 has a typographic quotation mark"),
     ] {
@@ -547,8 +533,7 @@ fn an_error_that_cannot_be_printed_keeps_its_exit_code() {
 #[cfg(unix)]
 #[test]
 fn an_interrupted_proof_starts_no_more_solvers_and_leaves_none_behind() {
-    // `--workers` is the former name of `--threads`.
-    for arguments in [&["--threads", "1"][..], &["--workers", "1", "--verbose"]] {
+    for arguments in [&["--threads", "1"][..], &["--threads", "1", "--verbose"]] {
         let started = directory("prove").join("started");
         std::fs::write(&started, "").expect("the file is writable");
         let says = format!("echo $$ >>'{}'; kill -TERM $PPID; exec sleep 600", text(&started));

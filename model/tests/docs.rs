@@ -4,11 +4,11 @@ use std::fmt::Write;
 
 use crate::pages;
 use crate::pages::part;
-use model::internal::called;
 use model::scope::generated::{self, Coverage};
 use model::scope::{self, FEATURES, SCOPES, Scope};
 use model::system::probes::LIMITS;
 use model::system::properties::PROPERTIES;
+use model::tell::violations::called;
 
 fn path(file: &str) -> String {
     format!("{}/tables/{file}.md", env!("CARGO_MANIFEST_DIR"))
@@ -53,8 +53,10 @@ fn the_tables_are_those_of_the_code() {
 #[test]
 #[needs::long]
 fn the_tours_file_is_what_this_build_exports() {
-    let (path, page) =
-        (concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/tour.html"), model::internal::tour_page().unwrap());
+    let (path, page) = (
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/tour.html"),
+        model::tell::explore::tour::tour_page().unwrap(),
+    );
     if std::env::var_os("UPDATE_DOCS").is_some() {
         std::fs::write(path, &page).unwrap();
     }

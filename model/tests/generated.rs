@@ -17,7 +17,7 @@ fn explore(engine: Engine, scope: &Scope, variant: Option<&str>) -> Outcome {
     let variant = variant.map(|name| variants::find(name).unwrap());
     let rules = variant.map_or(Variant::Correct, |it| it.variant);
     let request = Request::new(vec![variants::apply(variant, scope)], rules, 1);
-    search::explore_by(engine.into(), &request, 0, &Progress::new(1))
+    search::explore(engine.into(), &request, 0, &Progress::new(1))
 }
 
 fn trouble(scope: &Scope) -> Option<String> {

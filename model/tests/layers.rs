@@ -28,7 +28,6 @@ const TRANSPORT: Package = Package {
         &["secure"],
         &["socket"],
         &["paced"],
-        &["internal"],
         &["lib"],
     ],
 };
@@ -52,7 +51,7 @@ const CHECKER: Package = Package {
         &["paxos_model", "sampled"],
         &["search"],
         &["decisions"],
-        &["ask", "deprecated", "internal"],
+        &["ask"],
         &["lib"],
     ],
 };
@@ -74,15 +73,7 @@ const DISTRIBUTED: Package = Package {
 const MODEL: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/src"),
     roots: &["crate", "model"],
-    layers: &[
-        &["exit"],
-        &["groups", "proof"],
-        &["tell"],
-        &["simulate", "tlc"],
-        &["internal"],
-        &["cmd", "deprecated"],
-        &["lib", "main"],
-    ],
+    layers: &[&["exit"], &["groups", "proof"], &["tell"], &["simulate", "tlc"], &["cmd"], &["lib", "main"]],
 };
 
 /// A module path, such as `system::refinement`; each file is one module.

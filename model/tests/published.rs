@@ -2,14 +2,14 @@
 
 use model::exit::Exit;
 use model::scope::{self, SCOPES, Scope};
-use model::search::{self, Outcome, Progress, Request};
+use model::search::{self, Method, Outcome, Progress, Request};
 use model::tell::published::{self, Counts};
 use model::tell::report;
 use model::variants::Variant;
 
 fn explore(scopes: Vec<Scope>, variant: Variant) -> Vec<Outcome> {
     let progress = Progress::new(scopes.len());
-    search::run(&Request::new(scopes, variant, 2), &progress)
+    search::run(Method::default(), &Request::new(scopes, variant, 2), &progress)
 }
 
 #[test]
@@ -67,6 +67,6 @@ fn a_scope_that_misses_a_probe_fails_and_an_interrupted_one_is_no_success() {
     progress.stop.store(true, std::sync::atomic::Ordering::Relaxed);
     let scopes = vec![scope::named("agreement").expect("it is a scope").clone()];
     let request = Request::new(scopes, Variant::Correct, 1);
-    let outcomes = search::run(&request, &progress);
+    let outcomes = search::run(Method::default(), &request, &progress);
     assert_eq!(report::exit(Variant::Correct, &outcomes), Exit::Incomplete);
 }

@@ -1,7 +1,7 @@
 //! Several reads wait at once, and the observer keeps track of each. Only lease reads rest on clocks.
 
 use model::scope::{self, Reductions, Scope};
-use model::search::{self, Progress, Request};
+use model::search::{self, Method, Progress, Request};
 use model::state::State;
 use model::step::Input;
 use model::system::{Action, System};
@@ -52,8 +52,12 @@ fn each_read_must_see_what_was_visible_when_it_began() {
 fn whatever_the_clocks_do_a_read_is_stale_only_with_lease_reads() {
     let violated = |lease_reads| {
         let scope = Scope { lease_reads, ..scope::named("any-clocks").unwrap().clone() };
-        let outcome =
-            search::run(&Request::new(vec![scope], Variant::Correct, 1), &Progress::new(1)).remove(0);
+        let outcome = search::run(
+            Method::default(),
+            &Request::new(vec![scope], Variant::Correct, 1),
+            &Progress::new(1),
+        )
+        .remove(0);
         assert!(outcome.tests("agreement") && outcome.tests("reads") && !outcome.tests("lease exclusivity"));
         assert!(lease_reads || (outcome.complete() && outcome.all_reached()));
         outcome.verdicts.iter().filter(|it| !it.holds()).map(|it| it.name).collect::<Vec<_>>()

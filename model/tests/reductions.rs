@@ -27,7 +27,7 @@ fn servers<'a>(states: impl Iterator<Item = &'a State>) -> HashSet<Servers> {
 /// Every reachable state of a scope.
 fn reachable(scope: &Scope, reductions: Reductions) -> (System, Vec<State>) {
     let system = System::new(scope, Variant::Correct, reductions);
-    let reached = model_checker::internal::reachable(&system, &mut |_, _, _| {});
+    let reached = model::search::reachable(&system, &mut |_, _, _| {});
     (system, reached)
 }
 

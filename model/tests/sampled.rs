@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::simulate::timed;
-use model_checker::internal::{Random, timed_scope};
+use model::system::timed::timed_scope;
+use model_checker::random::Random;
 
 use crate::stability::model;
 
@@ -11,8 +12,7 @@ use crate::stability::model;
 fn timed_runs_draw_every_field_of_a_scope() {
     /// These name a scope, or say how it is judged.
     // Timed runs always have lease reads.
-    const NO_BOUNDS: [&str; 8] =
-        ["large", "lease_reads", "name", "probes", "purpose", "skipped", "twins", "variant"];
+    const NO_BOUNDS: [&str; 7] = ["large", "lease_reads", "name", "probes", "purpose", "skipped", "twins"];
     let mut values = BTreeMap::<String, BTreeSet<String>>::new();
     for number in 0..500 {
         let scope = timed_scope(&timed(), &mut Random::new(0, number));
@@ -185,8 +185,8 @@ fn a_central_property_is_at_stake_only_where_a_search_has_seen_rivals() {
     use model::search::{self, Engine, Progress, Request};
     let at_stake = |name| {
         let request = Request::new(vec![model::scope::named(name).unwrap().clone()], Default::default(), 1);
-        let outcome = search::explore_by(Engine::Reduced.into(), &request, 0, &Progress::new(1));
-        model_checker::internal::AT_STAKE.map(|it| outcome.exercised.contains(&it))
+        let outcome = search::explore(Engine::Reduced.into(), &request, 0, &Progress::new(1));
+        model::system::stakes::AT_STAKE.map(|it| outcome.exercised.contains(&it))
     };
     assert_eq!(
         ["two-one-lease", "quorum", "unrest"].map(at_stake),
@@ -201,14 +201,14 @@ fn shortening_makes_no_attempt_after_its_budget_and_keeps_what_it_has_gained() {
         attempts.set(attempts.get() + 1);
         items.contains(&999).then(|| items.to_vec())
     };
-    let best = model_checker::internal::shorten_while((0..1_000).collect(), attempt, || attempts.get() < 2);
+    let best = model_checker::shorten::shorten_while((0..1_000).collect(), attempt, || attempts.get() < 2);
     assert_eq!((attempts.get(), best), (2, (500..1_000).collect()));
 }
 
 /// Sampled runs get new threads often. With equal numbers the watchdog would report a handler that has not returned.
 #[test]
 fn the_first_calls_of_two_threads_have_different_numbers() {
-    use model_checker::internal::{Call, guarded_in, running_calls};
+    use model::step::calls::{Call, guarded_in, running_calls};
     let own = || running_calls().into_iter().find(|&(_, call)| call == Call::In("this test")).unwrap().0;
     let first_call = || std::thread::spawn(move || guarded_in("this test", own)).join().unwrap().unwrap();
     assert_ne!(first_call(), first_call());

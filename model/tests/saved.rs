@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use model::exit::{Exit, Failure};
 use model::scope::{self, OutOfBound, Reductions, SHORT_CLOCKS, Scope};
-use model::search::{self, Progress, Request};
+use model::search::{self, Method, Progress, Request};
 use model::state::State;
 use model::system::System;
 use model::system::properties::PROPERTIES;
@@ -27,7 +27,7 @@ fn counterexample(name: &str) -> Saved {
     let description = variants::find(name).expect("it is a variant");
     let scope = variants::apply(Some(description), scope::named(description.scope).expect("it is a scope"));
     let request = Request::new(vec![scope], description.variant, 1);
-    let outcomes = search::run(&request, &Progress::new(1));
+    let outcomes = search::run(Method::default(), &request, &Progress::new(1));
     let verdict = &outcomes[0].verdicts[0];
     let found = verdict.counterexample.as_ref().expect("the variant falls");
     Saved::new((&request.scopes[0], request.variant, request.reductions), found)

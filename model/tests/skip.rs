@@ -3,13 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::exit::Exit;
-use model::scope::{self, Reductions, generated};
+use model::scope::{self, Reductions, generated, harm_scopes};
 use model::search::{self, Engine, Method, Progress, Request};
 use model::system::System;
-use model::system::properties::{REFINEMENT, place};
+use model::system::properties::{REFINEMENT, place, skip_properties};
 use model::tell::report;
 use model::variants::{self, Variant};
-use model_checker::internal::{harm_scopes, skip_properties};
 use serde_json::json;
 
 use crate::command::{directory, json, printed, refused, text};
@@ -56,7 +55,7 @@ fn a_missed_probe_leaves_the_verdict_on_what_holds_and_names_its_option() {
     let mut scope = scope::named("evicted").unwrap().clone();
     scope.probes = &["a lease is acquired"];
     let request = Request::new(vec![scope], Variant::Correct, 1);
-    let outcomes = search::run_by(Method::from(Engine::Reduced), &request, &Progress::new(1), &|_| {});
+    let outcomes = search::run(Method::from(Engine::Reduced), &request, &Progress::new(1));
     assert_eq!(report::exit(Variant::Correct, &outcomes), Exit::NotReached);
     let said = report::text(Variant::Correct, &outcomes, "model", false);
     assert!(said.contains("Safety:     agreement and") && !said.contains("probe was reached"), "{said}");

@@ -252,7 +252,7 @@ impl Log {
 
 /// A checksum of the rest, the length of the body, and the body.
 fn frame(content: &impl Serialize) -> Result<Vec<u8>> {
-    let body = postcard::to_allocvec(content)?;
+    let body = postcard::to_vec(content)?;
     let checked = [&u32::try_from(body.len())?.to_le_bytes()[..], &body].concat();
     Ok([&crc32(&checked).to_le_bytes()[..], &checked].concat())
 }

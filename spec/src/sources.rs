@@ -2,6 +2,7 @@
 //! files once it is installed.
 
 pub const RULES: &str = include_str!("rules.rs");
+pub const MISTAKES: &str = include_str!("rules/mistake.rs");
 pub const ERRATA: &str = include_str!("../ERRATA.md");
 
 /// The path in the repository and the text of each machine of the proof.

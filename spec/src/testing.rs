@@ -159,7 +159,7 @@ pub(crate) fn assert_encoding<T: Serialize + DeserializeOwned + PartialEq + Debu
     bytes: &[u8],
     json: &str,
 ) {
-    assert_eq!(postcard::to_allocvec(value).unwrap(), bytes);
+    assert_eq!(postcard::to_vec(value).unwrap(), bytes);
     assert_eq!(postcard::from_bytes::<T>(bytes).unwrap(), *value);
     assert_eq!(serde_json::to_string(value).unwrap(), json);
     assert_eq!(serde_json::from_str::<T>(json).unwrap(), *value);

@@ -1,4 +1,4 @@
-//! What only other crates and older programs rely on, so that no schedule of correct servers can show it.
+//! What only other crates rely on, so that no schedule of correct servers can show it.
 
 use std::collections::VecDeque;
 
@@ -64,12 +64,4 @@ fn a_recovery_id_gives_its_epoch_back_even_where_the_incarnation_has_the_same_bi
             assert_eq!(recovery_epoch(recovery_id(incarnation, epoch), incarnation), epoch);
         }
     }
-}
-
-#[test]
-#[expect(deprecated, reason = "programs of the first release call these")]
-fn the_members_of_the_first_release_are_the_founders() {
-    let (config, founders) = (Config::new(ME, 3, TERM), [0, 1, 2].map(ServerId));
-    assert!(config.members().eq(founders));
-    assert!((0..=u8::MAX).map(ServerId).filter(|&server| config.is_member(server)).eq(founders));
 }

@@ -23,8 +23,8 @@ impl Rules for Mistake {
         *self == Self::OutlivesEpoch || Paxos.in_epoch(epoch, view)
     }
 
-    fn applies_slots_learnt_ahead(&self) -> bool {
-        *self != Self::OverlooksLearntChange
+    fn has(&self, mistake: spec::rules::Mistake) -> bool {
+        *self == Self::OverlooksLearntChange && mistake == spec::rules::Mistake::LearntChangeOverlooked
     }
 
     fn may_serve_read(&self, lease: bool, confirmed: bool, applied: Slot, known: Slot) -> bool {

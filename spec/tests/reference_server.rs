@@ -124,7 +124,7 @@ impl Cluster {
         let (socket, mut buffer) = (UdpSocket::bind("127.0.0.1:0").unwrap(), [0; 2048]);
         socket.connect(&self.addresses[id]).unwrap();
         socket.set_read_timeout(Some(Duration::from_secs(1))).unwrap();
-        socket.send(&frame(&postcard::to_allocvec(request).unwrap())).ok()?;
+        socket.send(&frame(&postcard::to_vec(request).unwrap())).ok()?;
         let length = socket.recv(&mut buffer).ok()?;
         match postcard::from_bytes(&buffer[8..length]).unwrap() {
             Datagram::Reply(_, outcome, value) => Some((outcome, value)),
@@ -302,7 +302,7 @@ fn servers_ignore_garbage_and_overlong_puts_and_catch_up_on_the_longest_that_are
         _ => None,
     });
     let update = Update { session, sequence: 1, value: ("long".to_owned(), "x".repeat(8_160)) };
-    let overlong = postcard::to_allocvec(&Datagram::Submit(2, spec::Command::Update(update))).unwrap();
+    let overlong = postcard::to_vec(&Datagram::Submit(2, spec::Command::Update(update))).unwrap();
     for garbage in [vec![], vec![0; 8], vec![0xFF; 9_000], frame(&[]), frame(&[0xFF; 50]), frame(&overlong)] {
         cluster.addresses[..2].iter().for_each(|address| _ = socket.send_to(&garbage, address).unwrap());
     }

@@ -8,9 +8,10 @@ use std::sync::Barrier;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use leasehold::client::{Client, ClientError, Destination, StoreClient};
-use leasehold::exit::Failure;
+use leasehold::client::{Client, Destination, StoreClient};
 use leasehold::spec::shard::{DIRECTORY, Move};
+use leasehold::{Error, ErrorKind};
+use leasehold_node::exit::Failure;
 
 use super::Figure;
 use super::lab::Lab;
@@ -153,12 +154,12 @@ fn push(destination: &Destination, clients: usize, trials: u32, asks: bool) -> R
         };
         let threads: Vec<_> = (0..clients).map(run).collect();
         let ended = threads.into_iter().map(|thread| thread.join().expect("a client does not panic"));
-        ended.collect::<Result<_, ClientError>>().map_err(Failure::runtime)
+        ended.collect::<Result<_, Error>>().map_err(Failure::runtime)
     })
 }
 
 /// Warms up with one unmeasured put per partition, so that each has a leader and knows this client.
-fn open_sessions(destination: &Destination) -> Result<StoreClient, ClientError> {
+fn open_sessions(destination: &Destination) -> Result<StoreClient, Error> {
     let store = Client::connect(destination)?.with_timeout(PUT_TIMEOUT).store();
     store.partitions().wait()?;
     for group in 1..=PARTITIONS {
@@ -170,7 +171,7 @@ fn open_sessions(destination: &Destination) -> Result<StoreClient, ClientError> 
 }
 
 /// Distributes the directory's own keys among the other groups.
-fn empty_directory(destination: &Destination) -> Result<(), ClientError> {
+fn empty_directory(destination: &Destination) -> Result<(), Error> {
     let store = Client::connect(destination)?.with_timeout(PUT_TIMEOUT).store();
     let owners = (0..).zip(store.partitions().wait()?);
     let own: Vec<_> = owners.filter(|&(_, owner)| owner == DIRECTORY).map(|(it, _)| it).collect();
@@ -181,7 +182,7 @@ fn empty_directory(destination: &Destination) -> Result<(), ClientError> {
 }
 
 /// How long a put took; none if it was lost.
-fn put(store: &StoreClient, client: usize, trial: u32, asks: bool) -> Result<Option<f64>, ClientError> {
+fn put(store: &StoreClient, client: usize, trial: u32, asks: bool) -> Result<Option<f64>, Error> {
     let key = format!("client {client} value {trial}");
     let begun = Instant::now();
     if asks {
@@ -189,7 +190,7 @@ fn put(store: &StoreClient, client: usize, trial: u32, asks: bool) -> Result<Opt
     }
     match store.put(key, [b'v'; benches::VALUE_BYTES]).wait() {
         Ok(()) => Ok(Some(begun.elapsed().as_secs_f64() * 1e3)),
-        Err(ClientError::OutcomeUnknown(_) | ClientError::SessionLost) => Ok(None),
+        Err(error) if error.kind() == ErrorKind::OutcomeUnknown => Ok(None),
         Err(error) => Err(error),
     }
 }

@@ -9,10 +9,10 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use leasehold::client::{Client, Destination, poll_status, successor};
-use leasehold::exit::Failure;
-use leasehold::load::{self, Load, Measured};
 use leasehold::status::{Counters, Standing};
-use leasehold::testbed::LocalServers;
+use leasehold_node::exit::Failure;
+use leasehold_testbed::load::{self, Load, Measured};
+use leasehold_testbed::testbed::LocalServers;
 
 use crate::plot::Colour;
 use crate::{merged, servers};

@@ -3,7 +3,7 @@
 //! By Figures 5.5 and 5.6 of the thesis, where nothing is lost, an update takes a Propose to, an Accept from and a Commit to each of
 //! N − 1 servers, and one answer to the client: 3(N − 1) + 1. Paper 000 says of its own 'on the order of n² messages per decree'.
 
-use leasehold::exit::Failure;
+use leasehold_node::exit::Failure;
 
 use super::Figure;
 use super::lab::{Lab, MANY_CLIENTS};

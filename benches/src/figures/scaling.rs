@@ -4,8 +4,8 @@
 
 use std::time::Duration;
 
-use leasehold::exit::Failure;
-use leasehold::testbed::processor_time;
+use leasehold_node::exit::Failure;
+use leasehold_testbed::testbed::processor_time;
 
 use super::Figure;
 use super::lab::{Lab, per_second};

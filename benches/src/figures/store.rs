@@ -1,8 +1,8 @@
 //! The key-value store of paper 003, chapter 4: its steady state, and configurations of many sizes. The paper is an outline: it
 //! says what to plot, and gives no numbers.
 
-use leasehold::exit::Failure;
-use leasehold::testbed::LocalServers;
+use leasehold_node::exit::Failure;
+use leasehold_testbed::testbed::LocalServers;
 
 use super::Figure;
 use super::lab::{Lab, MANY_CLIENTS, colour_of, per_second};

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::thread;
 use std::time::Duration;
 
-use leasehold::exit::Failure;
-use leasehold::load::Measured;
+use leasehold_node::exit::Failure;
+use leasehold_testbed::load::Measured;
 
 use super::Figure;
 use super::lab::{Lab, MANY_CLIENTS, Stage, colour_of, per_second};

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use leasehold::exit::Failure;
-use leasehold::load::{Load, Traced};
+use leasehold_node::exit::Failure;
+use leasehold_testbed::load::{Load, Traced};
 
 use super::Figure;
 use super::lab::{Lab, Stage, colour_of};

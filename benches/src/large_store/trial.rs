@@ -9,11 +9,12 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use leasehold::client::{Client, Destination, StoreClient, poll_status};
-use leasehold::exit::Failure;
 use leasehold::kv::{Action, Lifetime, Step};
-use leasehold::load::{self, Load};
 use leasehold::status::{Standing, Status};
-use leasehold::testbed::{LocalServers, free_addresses};
+use leasehold::testbed::free_addresses;
+use leasehold_node::exit::Failure;
+use leasehold_testbed::load::{self, Load};
+use leasehold_testbed::testbed::LocalServers;
 
 use super::process::{ProtocolThread, peak_bytes, written_bytes};
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
-use leasehold::exit::Failure;
+use leasehold_node::exit::Failure;
 use serde_json::{Value, json};
 
 use super::system::{SERVERS, System, machine};

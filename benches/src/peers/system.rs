@@ -9,8 +9,8 @@ use std::process::Command;
 
 use clap::ValueEnum;
 use leasehold::config::NodeConfig;
-use leasehold::exit::Failure;
-use leasehold::testbed::is_in_memory;
+use leasehold_node::exit::Failure;
+use leasehold_testbed::testbed::is_in_memory;
 
 use super::work::{Kind, Outcome, Work};
 use others::Other;
@@ -365,7 +365,7 @@ mod tests {
     #[test]
     fn data_in_memory_is_refused() {
         let refused = refuse_memory(Path::new("/dev/shm")).unwrap_err();
-        assert_eq!(refused.exit, leasehold::exit::Exit::Usage);
+        assert_eq!(refused.exit, leasehold_node::exit::Exit::Usage);
         assert!(refused.message.contains("--data"), "{}", refused.message);
     }
 

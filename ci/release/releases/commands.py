@@ -12,14 +12,12 @@ import sys
 from pathlib import Path
 
 # What `--help` does not show.
-HIDDEN_COMMANDS = {"benches": ["node"], "leasehold": ["options-table"]}
+HIDDEN_COMMANDS = {"benches": ["node"]}
 HIDDEN_LINES = {
-    "leasehold": ["node --until-stdin-closes", "kv add key -1", "demo --fail-overs 1", "bench --memory", "bench --csv"]
+    "leasehold": ["node --until-stdin-closes", "kv add key -1"]
     + [f"bench --key-distribution {distribution}" for distribution in ("uniform", "zipf")]
     + [f"node --log-level {level}" for level in ("off", "error", "warn", "info", "debug", "trace")],
-    "model": ["simulate --batch", "prove --workers 1", "check --profile", "check --engine own", "check --child 1", "check --lease"]
-    + ["check --isolated"]
-    + [f"check --{bound} 1" for bound in ("servers", "slots", "views", "updates", "crashes", "compactions", "lease")],
+    "model": ["simulate --batch", "check --child 1", "check --isolated"],
 }
 # The first of these that a flag accepts is its value: a fraction or a list wherever one may stand.
 SAMPLES = ["127.0.0.1:1,127.0.0.1:2", "127.0.0.1:1", "1,2", "0.5", "1", "3", "100"]

@@ -5,7 +5,7 @@ mod steady;
 
 use std::time::Duration;
 
-use leasehold_transport::internal::boot_time;
+use leasehold_transport::boot_time;
 use rustix::time::{ClockId, Timespec, clock_gettime};
 use spec::{LocalTime, Span};
 
@@ -18,7 +18,7 @@ pub const NANOS_PER_MILLI: i64 = 1_000_000;
 const NANOS_PER_SECOND: i64 = 1_000_000_000;
 
 /// The inverse of [`to_duration`].
-pub(crate) fn to_span(duration: Duration) -> Span {
+pub fn to_span(duration: Duration) -> Span {
     Span(i64::try_from(duration.as_nanos()).unwrap_or(i64::MAX))
 }
 
@@ -78,7 +78,6 @@ pub fn to_duration(span: Span) -> Duration {
 }
 
 /// The time since the earliest representable local time.
-#[doc(hidden)]
 pub fn since_ever(time: LocalTime) -> Duration {
     Duration::from_nanos(time.0.abs_diff(i64::MIN))
 }

@@ -2,9 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::reason::Reason;
+use crate::error::{Error, ErrorKind};
+use crate::state_machine::ANSWER_BYTES_MAX;
+use crate::wire::USE_MERGED_CLIENT;
 
-/// Why a request gets no answer, and should not be sent again. It travels beside the released messages, which cannot grow.
+/// Why a request gets no answer, and should not be sent again.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Failure {
     /// The query panicked.
@@ -21,12 +23,25 @@ pub enum Failure {
 impl Failure {
     /// What its client is told.
     #[must_use]
-    pub fn reason(self, is_update: bool) -> Reason {
+    pub fn error(self, is_update: bool) -> Error {
         match self {
-            Self::Panicked => Reason::QueryPanicked,
-            Self::TooLong { bytes } if is_update => Reason::ResultTooLong(bytes),
-            Self::TooLong { bytes } => Reason::AnswerTooLong(bytes),
-            Self::Merged => Reason::Merged,
+            Self::Panicked => Error::new(
+                ErrorKind::QueryPanicked,
+                "the state machine panicked on this query: see the server's standard error. Nothing was changed",
+            ),
+            Self::TooLong { bytes } if is_update => Error::new(
+                ErrorKind::ResultLost,
+                format!(
+                    "the update was applied, but its result is too long: {bytes} bytes, and the limit is {ANSWER_BYTES_MAX}. Do not send it again"
+                ),
+            ),
+            Self::TooLong { bytes } => Error::new(ErrorKind::TooLong, AnswerTooLong(bytes)),
+            Self::Merged => Error::new(ErrorKind::Incompatible, USE_MERGED_CLIENT),
         }
     }
 }
+
+/// The answer to a query has so many bytes.
+#[derive(Debug, thiserror::Error)]
+#[error("answer too long: {0} bytes, and the limit is {ANSWER_BYTES_MAX}. Ask for it in parts")]
+pub struct AnswerTooLong(pub usize);

@@ -27,6 +27,24 @@ pub fn read_file(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     Err(io::Error::new(ErrorKind::InvalidData, reason))
 }
 
+/// Reads a short text in UTF-8, or in UTF-16 with a byte order mark.
+///
+/// # Errors
+/// As [`read_file`]; of the kind `InvalidData` also if the text is damaged or in another encoding.
+pub fn read_text(path: &Path) -> io::Result<String> {
+    let bytes = read_file(path, TEXT_BYTES_MAX)?;
+    match encoding_rs::UTF_8.decode(&bytes) {
+        (text, _, false) => Ok(text.into()),
+        (text, ..) => {
+            let line =
+                text.lines().take_while(|line| !line.contains(char::REPLACEMENT_CHARACTER)).count() + 1;
+            let reason =
+                format!("line {line} is damaged, or in an encoding such as Latin-1: save it as UTF-8");
+            Err(io::Error::new(ErrorKind::InvalidData, reason))
+        }
+    }
+}
+
 /// A text without its middle, if it is longer than a line.
 #[must_use]
 pub fn excerpt(text: &str) -> String {

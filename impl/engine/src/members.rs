@@ -17,7 +17,6 @@ use spec::{
 
 use crate::names::Address;
 use crate::payload::Payload;
-#[doc(hidden)]
 pub use intent::Intent;
 
 /// A server's address and keys.
@@ -71,7 +70,7 @@ impl Foundation {
     /// As bytes, for [`StateMachine::founded`](crate::state_machine::StateMachine::founded).
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
-        postcard::to_allocvec(self).expect("members are plain data")
+        postcard::to_vec(self).expect("members are plain data")
     }
 
     /// Decodes a foundation; none if it is malformed or its members have no valid quorums.
@@ -97,7 +96,6 @@ impl Foundation {
     }
 
     /// The initial records of a founding member: the members' incarnations. A later incarnation has to recover.
-    #[doc(hidden)]
     #[must_use]
     pub fn records(&self, me: ServerId) -> Vec<Record<Payload>> {
         let mut records = Vec::new();
@@ -201,7 +199,6 @@ impl Members {
 }
 
 /// Explains why a leader rejects a membership, and what to do.
-#[doc(hidden)]
 pub fn explain(refusal: Refusal) -> String {
     match refusal {
         Refusal::NoQuorums => "these members cannot form a majority. Name at least one voter".into(),

@@ -198,7 +198,6 @@ type Found = (usize, io::Result<Vec<SocketAddr>>);
 
 /// The servers addressed by name. Look-ups may be slow, so each has its own thread; at most one per name is in flight.
 #[derive(Debug)]
-#[doc(hidden)]
 pub struct Names {
     resolver: Resolver,
     named: Vec<Named>,
@@ -212,7 +211,6 @@ pub struct Names {
 
 impl Names {
     /// Tracks those of `servers` that are addressed by name.
-    #[doc(hidden)]
     pub fn of<'a>(
         servers: impl IntoIterator<Item = (ServerId, &'a Address)>,
         resolver: &Resolver,
@@ -241,7 +239,6 @@ impl Names {
 
     /// The names that server `me` needs if its socket is bound to `bound`. On all of the machine's addresses it needs its own
     /// too, to send from there; but it does without, so a failure to resolve that is not reported.
-    #[doc(hidden)]
     pub fn of_server(me: ServerId, servers: &[Address], resolver: &Resolver, bound: SocketAddr) -> Self {
         let is_wildcard = bound.ip().is_unspecified();
         // A server that had this one's name before is not called.
@@ -257,7 +254,6 @@ impl Names {
     }
 
     /// Starts tracking a server, if its address is a name.
-    #[doc(hidden)]
     pub fn add(&mut self, server: ServerId, address: &Address) {
         let added = Self::of([(server, address)], &self.resolver, None).named;
         let is_new =
@@ -267,13 +263,11 @@ impl Names {
     }
 
     /// Restricts later results to this socket's address family.
-    #[doc(hidden)]
     pub fn reach_by(&mut self, socket: SocketAddr) {
         self.is_ipv6 = Some(socket.is_ipv6());
     }
 
     /// Looks up unresolved names and those of silent servers. Returns new addresses and new failures.
-    #[doc(hidden)]
     pub fn tend(
         &mut self,
         now: LocalTime,
@@ -293,7 +287,6 @@ impl Names {
     }
 
     /// Looks up all names and waits for the results, for at most `timeout`, or `for_more` once any name is resolved.
-    #[doc(hidden)]
     pub fn find_all(
         &mut self,
         now: LocalTime,

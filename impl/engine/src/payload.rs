@@ -93,7 +93,7 @@ mod tests {
 
     #[test]
     fn is_serialised_as_its_length_and_its_bytes() {
-        let bytes = postcard::to_allocvec(&Payload::from("abc")).unwrap();
+        let bytes = postcard::to_vec(&Payload::from("abc")).unwrap();
         assert_eq!(bytes, b"\x03abc");
         assert_eq!(postcard::from_bytes::<Payload>(&bytes).unwrap(), Payload::from("abc"));
     }

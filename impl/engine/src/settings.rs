@@ -37,7 +37,6 @@ impl Settings {
     }
 
     /// Whether a record depends on the settings: votes and choices depend on the quorums, and applying them on the session limit.
-    #[doc(hidden)]
     pub fn affect<V>(record: &Record<V>) -> bool {
         match record {
             Record::Vote { .. }

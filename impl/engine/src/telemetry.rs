@@ -10,10 +10,8 @@ mod latest_report;
 mod observer;
 pub(crate) mod paths;
 mod report;
-#[doc(hidden)]
 pub mod sample;
 
-#[doc(hidden)]
 pub use drops::reason_name;
 pub use drops::{Drops, Reason};
 pub use events::{EVENTS_MAX, Event, EventCounts, Events, LoggedEvent};
@@ -24,5 +22,6 @@ pub use history::Work;
 pub use latest_report::LatestReport;
 pub(crate) use observer::Telemetry;
 pub use paths::Transfer;
+pub use paths::{Path, Paths};
 pub(crate) use report::verdict;
 pub use report::{GroupReport, Report, STALLED_AFTER};

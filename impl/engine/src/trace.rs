@@ -4,22 +4,19 @@
 //! server did: [`Verifier`] replays the inputs through the same handlers and compares their effects with the server's actions.
 //!
 //! A trace is a sequence of files. Each starts with the state of every group, so it can be read on its own. `files` defines the
-//! framing, `Entry` the content. Effects are stored only as a digest, because replay reproduces the rest.
+//! framing, `Entry` the content. Effects are stored only as a digest, because replay reproduces the rest. A file of other
+//! handlers is not replayed: its [`facts`] alone are judged.
 
-#[doc(hidden)]
 pub mod deeds;
-#[doc(hidden)]
+pub mod facts;
 pub mod files;
 mod format_6;
-#[doc(hidden)]
 pub mod judge;
 mod older_fields;
 mod recorder;
-#[doc(hidden)]
 pub mod replay;
 mod rules;
 mod series;
-#[doc(hidden)]
 pub mod shorten;
 #[cfg(test)]
 mod tests;
@@ -33,7 +30,6 @@ use spec::{Command, Config, Durable, Input, LocalTime, Message, Record, ServerId
 use crate::handlers::Replica;
 use crate::payload::Payload;
 use deeds::Deeds;
-#[doc(hidden)]
 pub use files::Memory;
 pub use files::{Directory, Out, Unreadable};
 pub use judge::{LEASE_TOLERANCE, Violation};
@@ -55,7 +51,6 @@ pub struct Origin {
 
 /// One event at a server. Records are counted from the server's start.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[doc(hidden)]
 pub enum Entry<'a> {
     /// The effects carried out since the last entry, except deliveries: records appended, timers armed and messages sent.
     Did(Deeds),
@@ -88,11 +83,14 @@ pub enum Entry<'a> {
     PutOff { group: u16, timer: Timer, until: LocalTime },
     /// The server has left a group for good.
     Left { group: u16 },
+    /// The revision of the handlers, as the first entry of a file. Entries that are added later go below [`Self::Fact`].
+    Handlers(u32),
+    /// An entry of a frame of facts.
+    Fact(facts::Fact),
 }
 
 /// The timestamp passed with an input.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct Time {
     /// Offset from the latest time in the preceding entries.
     pub since: Span,
@@ -101,7 +99,6 @@ pub struct Time {
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct Start<'a> {
     group: u16,
     now: LocalTime,
@@ -111,7 +108,6 @@ pub struct Start<'a> {
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct State<'a> {
     group: u16,
     replica: Cow<'a, Replica>,

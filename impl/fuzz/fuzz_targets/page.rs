@@ -1,7 +1,7 @@
 //! Fuzzes the input of a connection to the status page.
 #![no_main]
 
-use leasehold::fuzzing::answers_of_page;
+use leasehold_testkit::fuzzing::answers_of_page;
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|data: &[u8]| {

@@ -1,15 +1,14 @@
 //! Fuzzes messages between servers.
 #![no_main]
 
-use leasehold_engine::internal::{AddedMessage, PeerMessage};
+use leasehold_engine::peer_message::PeerMessage;
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|data: &[u8]| {
-    let _ = AddedMessage::decode(data);
     if let Ok(message) = PeerMessage::decode(data) {
-        let encoded = postcard::to_allocvec(&message).expect("what was decoded encodes");
+        let encoded = postcard::to_vec(&message).expect("what was decoded encodes");
         let again = PeerMessage::decode(&encoded).expect("what was encoded decodes");
-        assert_eq!(postcard::to_allocvec(&again), Ok(encoded), "one message has two encodings");
+        assert_eq!(postcard::to_vec(&again), Ok(encoded), "one message has two encodings");
         let _ = format!("{message:?}");
     }
 });

@@ -2,7 +2,7 @@
 #![no_main]
 
 use leasehold::kv::{Reply, Store};
-use leasehold::redis::{Request, Session, decode};
+use leasehold_node::frontend::redis::{Request, Session, decode};
 use leasehold::state_machine::StateMachine;
 use libfuzzer_sys::fuzz_target;
 use spec::Slot;

@@ -2,8 +2,8 @@
 #![no_main]
 
 use fuzz::round_trip;
-use leasehold::storage::snapshot::{Content, header, read};
-use leasehold::storage::wal::Identity;
+use leasehold_engine::storage::snapshot::{Content, header, read};
+use leasehold_engine::storage::wal::Identity;
 use libfuzzer_sys::fuzz_target;
 use spec::Slot;
 

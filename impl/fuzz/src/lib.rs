@@ -10,9 +10,9 @@ use serde::de::DeserializeOwned;
 /// Decodes a message and, if that succeeds, checks that it round-trips. Compares encodings, because it may contain a NaN.
 pub fn round_trip<T: DeserializeOwned + Serialize>(bytes: &[u8]) -> Option<T> {
     let message: T = decode(bytes).ok()?;
-    let encoded = postcard::to_allocvec(&message).expect("what was decoded encodes");
+    let encoded = postcard::to_vec(&message).expect("what was decoded encodes");
     let again: T = decode(&encoded).expect("what was encoded decodes");
-    assert_eq!(postcard::to_allocvec(&again).as_ref(), Ok(&encoded), "one message has two encodings");
+    assert_eq!(postcard::to_vec(&again).as_ref(), Ok(&encoded), "one message has two encodings");
     Some(message)
 }
 

@@ -16,23 +16,21 @@ mod source;
 use std::any::TypeId;
 use std::path::{Path, PathBuf};
 
-use leasehold_engine::internal::{Backup, Seed};
+use leasehold_engine::error::Error;
 use leasehold_engine::state_machine::{Frozen, StateMachine};
+use leasehold_engine::storage::wal::{Backup, Seed};
 use leasehold_store::kv::GROUPS_MAX;
 use spec::Slot;
 use spec::internal::lineage;
 use spec::internal::salvage::restored_slot;
 
 use crate::config::NodeConfig;
-use crate::data::{self, BeginError};
+use crate::data;
 use crate::kind::{Kind, Program};
 use crate::merged;
 use crate::refound::{RefoundError, Survivors};
-pub use error::Error;
+use error::BackupError;
 pub(crate) use source::Source;
-
-/// A backup that is being written. It goes on if this is dropped.
-pub type Pending = leasehold_store::pending::Pending<(), Error>;
 
 /// Initialises the data directory of a new cluster's founder from a backup. Call it for **every** founder, with the same file, and
 /// start them as usual.
@@ -46,16 +44,16 @@ pub type Pending = leasehold_store::pending::Pending<(), Error>;
 /// [`data::init`]. If the process dies meanwhile, remove the directory and call this again.
 pub fn restore(config: &NodeConfig, from: impl AsRef<Path>) -> Result<(), Error> {
     let path = from.as_ref();
-    let joins = config.protocol().map_err(BeginError::from)?.joins;
-    let (backup, sum) = Backup::open(path).map_err(Error::file(path))?;
-    let unfit = |why| Error::Unfit { path: path.into(), why };
+    let joins = config.protocol()?.joins;
+    let (backup, sum) = Backup::open(path).map_err(BackupError::file(path))?;
+    let unfit = |why| BackupError::Unfit { path: path.into(), why };
     let kind = check_fit(&backup, config, joins).map_err(unfit)?;
     let mut groups = Vec::new();
     for (slot, state) in backup.parts {
         let slot = restored_slot(slot).ok_or_else(|| unfit("its slots are used up".into()))?;
         if kind == Kind::Merged {
             let mut snapshot = Vec::new();
-            state(&mut snapshot).map_err(Error::file(path))?;
+            state(&mut snapshot).map_err(BackupError::file(path))?;
             let states = merged::initial_states(config.groups, slot.0, &snapshot);
             groups.extend(states.into_iter().map(|state| (slot, frozen(state))));
         } else {
@@ -64,7 +62,7 @@ pub fn restore(config: &NodeConfig, from: impl AsRef<Path>) -> Result<(), Error>
     }
     let seed = Seed { settings: config.settings(), lineage: lineage::of_backup(sum), groups };
     let created = seed.create_log(&config.data, data::identity(config), || kind.note(&config.data));
-    Ok(created.map_err(BeginError::from)?)
+    Ok(created?)
 }
 
 /// The backup's kind, or why this server cannot begin with it.
@@ -82,7 +80,7 @@ fn check_fit(backup: &Backup, config: &NodeConfig, joins: bool) -> Result<Kind, 
         Err("the configuration has the old cluster's id, whose servers and clients would mix with the new. Configure \
              another `cluster` id".into())
     } else if !(1..=GROUPS_MAX).contains(&groups) {
-        Err(crate::Reason::Groups(groups).to_string())
+        Err(crate::config::too_many_groups(groups))
     } else if parts != if kind == Kind::Merged { 1 } else { groups.into() } {
         Err(format!("it was made with groups = {parts}, and the configuration has groups = {groups}"))
     } else {
@@ -118,7 +116,7 @@ pub fn salvage<S: StateMachine + 'static>(
     let mut empty = |group| {
         Some(machine(group))
             .filter(|it| it.applied().is_none_or(|slot| slot == Slot::NONE))
-            .ok_or(Error::NotEmpty)
+            .ok_or(BackupError::NotEmpty)
     };
     let (first, groups) = (empty(0)?, survivors.groups());
     let is_merged = survivors.kinds().any(|kind| kind == Kind::Merged);
@@ -126,7 +124,7 @@ pub fn salvage<S: StateMachine + 'static>(
     survivors.check_kind(program)?;
     let kind = program.kind();
     if kind == Kind::Store && groups > 1 {
-        return Err(Error::SplitStore);
+        return Err(BackupError::SplitStore.into());
     }
     if let Some(group) = (0..groups).find(|&group| !survivors.have(group)) {
         return Err(RefoundError::NoStart(group).into());
@@ -142,8 +140,8 @@ pub fn salvage<S: StateMachine + 'static>(
     } else {
         for (group, machine) in (0..).zip([Ok(first)].into_iter().chain((1..groups).map(empty))) {
             let (left, has_quorum) = survivors.rebuild(group, None, machine?)?;
-            if !left.machine.founded().is_empty() {
-                return Err(Error::SplitStore);
+            if left.machine.extension().is_some_and(|it| !it.founded_groups().is_empty()) {
+                return Err(BackupError::SplitStore.into());
             }
             is_complete &= has_quorum;
             machines.push((left.last, left.machine));
@@ -151,9 +149,9 @@ pub fn salvage<S: StateMachine + 'static>(
     }
     let parts =
         machines.iter().map(|(slot, it)| Some((*slot, it.freeze().or_else(|| it.snapshot().map(frozen))?)));
-    let parts = parts.collect::<Option<_>>().ok_or(Error::NoSnapshots)?;
+    let parts = parts.collect::<Option<_>>().ok_or(BackupError::NoSnapshots)?;
     let cluster = survivors.cluster().ok_or(RefoundError::Empty)?;
-    Backup { cluster, kind: kind as u8, parts }.write(to.as_ref()).map_err(Error::file(to.as_ref()))?;
+    Backup { cluster, kind: kind as u8, parts }.write(to.as_ref()).map_err(BackupError::file(to.as_ref()))?;
     Ok(Salvaged { is_complete })
 }
 

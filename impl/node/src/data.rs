@@ -12,15 +12,15 @@ use std::path::PathBuf;
 use std::thread;
 use std::time::{Duration, UNIX_EPOCH};
 
+use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::generation::Generation;
-use leasehold_engine::internal::{change_trusts, create_with_trust, noted_trusts};
 use leasehold_engine::rng::Rng;
-use leasehold_engine::storage::wal::{self, Log, LogError, examine};
-use spec::{ConfigError, Incarnation, ServerId};
-use thiserror::Error;
+use leasehold_engine::storage::wal::{
+    self, Log, LogError, change_trusts, create_with_trust, examine, noted_trusts,
+};
+use spec::{Incarnation, ServerId};
 
 use crate::config::NodeConfig;
-use crate::exit::Exit;
 use crate::kind::Kind;
 
 /// The range of the offset to the clock, which repeats itself only if it is faulty. A recovery waits for so many milliseconds at most.
@@ -29,14 +29,8 @@ const CLOCK_SPREAD: u64 = 1 << 8;
 const BOUND_SPREAD: u64 = 1 << 24;
 
 /// Why a directory was not initialised. Nothing was changed.
-#[derive(Debug, Error)]
-pub enum BeginError {
-    /// The configuration is unsafe.
-    #[error("the configuration cannot be used: {0}")]
-    Config(#[from] ConfigError),
-    /// The directory cannot be used.
-    #[error(transparent)]
-    Log(#[from] LogError),
+#[derive(Debug, thiserror::Error)]
+enum BeginError {
     /// There is nobody to recover from.
     #[error(
         "the cluster has one server only, so nobody else knows what was on its disk: there is nothing to recover from. \
@@ -60,24 +54,12 @@ pub enum BeginError {
     },
 }
 
-impl BeginError {
-    /// The exit code of a command that ends with this error.
-    #[must_use]
-    pub fn exit(&self) -> Exit {
-        match self {
-            Self::Config(_) | Self::TooHigh(_) => Exit::Usage,
-            Self::Log(error) => Exit::of_log(error),
-            Self::Alone | Self::Whole { .. } => Exit::Runtime,
-        }
-    }
-}
-
 /// Initialises the data directory of a server that has never run; it may vote as soon as it starts. Call only once per server, or
 /// it forgets its promises.
 ///
 /// # Errors
 /// If the configuration is unsafe, a log already exists, or the disk fails.
-pub fn init(config: &NodeConfig) -> Result<(), BeginError> {
+pub fn init(config: &NodeConfig) -> Result<(), Error> {
     config.protocol()?;
     Ok(Log::create(&config.data, identity(config), 0)?)
 }
@@ -106,10 +88,10 @@ pub struct Recovered {
 ///
 /// # Errors
 /// If there is nothing to recover from or to recover, the directory is another server's or in use, or the disk fails.
-pub fn recover(config: &NodeConfig, recover: Recover) -> Result<Recovered, BeginError> {
+pub fn recover(config: &NodeConfig, recover: Recover) -> Result<Recovered, Error> {
     config.protocol()?;
     if config.servers.len() < 2 {
-        return Err(BeginError::Alone);
+        return Err(BeginError::Alone.into());
     }
     let former = former_incarnation(config, recover.force)?;
     let incarnation = new_incarnation(recover.at_least.max(former.saturating_add(1)))?;
@@ -126,12 +108,12 @@ pub fn recover(config: &NodeConfig, recover: Recover) -> Result<Recovered, Begin
 }
 
 /// A number that no earlier disk of this server has had.
-fn new_incarnation(at_least: Incarnation) -> Result<Incarnation, BeginError> {
+fn new_incarnation(at_least: Incarnation) -> Result<Incarnation, Error> {
     let now = u64::try_from(UNIX_EPOCH.elapsed().unwrap_or_default().as_millis()).unwrap_or(u64::MAX);
     let (least, spread) = if at_least <= now { (now, CLOCK_SPREAD) } else { (at_least, BOUND_SPREAD) };
     let most = least.saturating_add(spread);
     if most > Generation::INCARNATION_MAX {
-        return Err(BeginError::TooHigh(most));
+        return Err(BeginError::TooHigh(most).into());
     }
     let offset = Rng::from_system().below(spread);
     if least == now {
@@ -159,7 +141,7 @@ pub enum Resolved {
 ///
 /// # Errors
 /// If the directory is missing, another server's or in use, or the disk fails.
-pub fn resolve(config: &NodeConfig, trusted: ServerId) -> Result<Resolved, BeginError> {
+pub fn resolve(config: &NodeConfig, trusted: ServerId) -> Result<Resolved, Error> {
     former_incarnation(config, true)?;
     let (is_kept, has_dispute) =
         (trusted.0 == config.server, !noted_trusts(&config.data).disputers().is_empty());
@@ -176,7 +158,7 @@ pub fn resolve(config: &NodeConfig, trusted: ServerId) -> Result<Resolved, Begin
 }
 
 /// The incarnation found in the old directory.
-fn former_incarnation(config: &NodeConfig, force: bool) -> Result<Incarnation, BeginError> {
+fn former_incarnation(config: &NodeConfig, force: bool) -> Result<Incarnation, Error> {
     if !config.data.is_dir() {
         return Ok(0);
     }
@@ -188,13 +170,23 @@ fn former_incarnation(config: &NodeConfig, force: bool) -> Result<Incarnation, B
     }
     if found.problem.is_none() && found.identity.is_some() && !force {
         let path = config.data.clone();
-        return Err(BeginError::Whole { path, records: found.records.len() });
+        return Err(BeginError::Whole { path, records: found.records.len() }.into());
     }
     Ok(found.incarnation)
 }
 
 pub(crate) fn identity(config: &NodeConfig) -> wal::Identity {
     wal::Identity { cluster: config.cluster, server: config.server }
+}
+
+impl From<BeginError> for Error {
+    fn from(error: BeginError) -> Self {
+        let kind = match &error {
+            BeginError::TooHigh(_) => ErrorKind::Invalid,
+            BeginError::Alone | BeginError::Whole { .. } => ErrorKind::Other,
+        };
+        Self::new(kind, error)
+    }
 }
 
 #[cfg(test)]
@@ -250,7 +242,7 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let config = config(home.path(), 1);
         let error = open(&config).unwrap_err();
-        assert_eq!(error.exit_code(), 22);
+        assert_eq!(error.kind(), ErrorKind::RecoverNeeded);
         assert!(error.to_string().contains("leasehold init --config") && !config.data.exists(), "{error}");
         fs::create_dir(&config.data).unwrap();
         assert_matches!(open(&config), Err(LogError::NotBegun { .. }), "an emptied directory");
@@ -258,7 +250,7 @@ mod tests {
         let found = open(&config).unwrap();
         assert_eq!((found.boots, found.incarnation, found.position), (1, 0, 0));
         let again = init(&config).unwrap_err();
-        assert_matches!(again, BeginError::Log(LogError::Begun { .. }), "{again}");
+        assert_matches!(again.downcast_ref(), Some(LogError::Begun { .. }), "{again}");
     }
 
     #[test]
@@ -323,19 +315,25 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let config = config(home.path(), 1);
         init(&config).unwrap();
-        assert_matches!(recover(&config, WHEN), Err(BeginError::Whole { records: 0, .. }));
+        assert_matches!(
+            recover(&config, WHEN).unwrap_err().downcast_ref(),
+            Some(BeginError::Whole { records: 0, .. })
+        );
         let other = NodeConfig { server: 2, ..config.clone() };
         let error = recover(&other, Recover { force: true, ..WHEN }).unwrap_err();
-        assert_matches!(error, BeginError::Log(LogError::WrongIdentity { .. }), "{error}");
+        assert_matches!(error.downcast_ref(), Some(LogError::WrongIdentity { .. }), "{error}");
         let log = Log::open(&config.data, identity(&config)).unwrap();
         let error = recover(&config, Recover { force: true, ..WHEN }).unwrap_err();
-        assert_matches!(error, BeginError::Log(LogError::Locked { .. }), "{error}");
+        assert_matches!(error.downcast_ref(), Some(LogError::Locked { .. }), "{error}");
         drop(log);
         assert!(recover(&config, Recover { force: true, ..WHEN }).unwrap().set_aside.is_some());
         let alone = NodeConfig { server: 0, servers: config.servers[..1].to_vec(), ..config.clone() };
         for at_least in [Generation::INCARNATION_MAX, u64::MAX] {
-            assert_matches!(recover(&config, Recover { at_least, force: true }), Err(BeginError::TooHigh(_)));
+            assert_matches!(
+                recover(&config, Recover { at_least, force: true }).unwrap_err().downcast_ref(),
+                Some(BeginError::TooHigh(_))
+            );
         }
-        assert_matches!(recover(&alone, WHEN), Err(BeginError::Alone));
+        assert_matches!(recover(&alone, WHEN).unwrap_err().downcast_ref(), Some(BeginError::Alone));
     }
 }

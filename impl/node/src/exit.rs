@@ -3,8 +3,7 @@
 use std::io::{self, Write};
 use std::process::ExitCode;
 
-use leasehold_engine::storage::wal::LogError;
-use thiserror::Error;
+use leasehold_engine::error::{Error, ErrorKind};
 
 /// How a command ends.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -34,14 +33,16 @@ pub enum Exit {
 }
 
 impl Exit {
-    /// The exit code for a log error.
+    /// The exit code of a command that ends with an error of this kind.
     #[must_use]
-    pub fn of_log(error: &LogError) -> Self {
-        match error.exit_code() {
-            20 => Self::DamagedData,
-            21 => Self::WrongIdentity,
-            22 => Self::RecoverNeeded,
-            23 => Self::Disk,
+    pub fn of(kind: ErrorKind) -> Self {
+        match kind {
+            ErrorKind::Invalid | ErrorKind::TooLong | ErrorKind::Removed => Self::Usage,
+            ErrorKind::DamagedData => Self::DamagedData,
+            ErrorKind::WrongIdentity => Self::WrongIdentity,
+            ErrorKind::RecoverNeeded => Self::RecoverNeeded,
+            ErrorKind::Disk => Self::Disk,
+            ErrorKind::OutcomeUnknown | ErrorKind::NoAnswer => Self::OutcomeUnknown,
             _ => Self::Runtime,
         }
     }
@@ -54,13 +55,19 @@ impl From<Exit> for ExitCode {
 }
 
 /// Why a command ends before its work is done: a message for stderr and a code for the caller.
-#[derive(Debug, Error)]
+#[derive(Debug, thiserror::Error)]
 #[error("{message}")]
 pub struct Failure {
     /// The code.
     pub exit: Exit,
     /// The problem, its location, and what to do.
     pub message: String,
+}
+
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        Self::new(Exit::of(error.kind()), error)
+    }
 }
 
 /// Prints a line on standard output, where results go.

@@ -10,15 +10,18 @@ use std::any::TypeId;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 
-use leasehold_engine::internal::{read_log, read_note, write_note};
-use leasehold_engine::reason::Reason;
+use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::state_machine::StateMachine;
-use leasehold_engine::storage::wal::{Identity, LogError};
+use leasehold_engine::storage::wal::{Identity, LogError, read_log, read_note, write_note};
 use leasehold_store::kv::{self, Store};
 
 use evidence::Evidence;
 
 const FILE: &str = "machine";
+
+const NOT_MERGED: &str = "this data was written by a program that does not merge its groups, and its updates would be ignored. Start \
+    that program with it, or set up a new cluster. If that program ran here only by mistake, move the data directory away and run \
+    `leasehold recover`";
 
 /// Backups store these numbers, and servers tell them to each other.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -142,16 +145,16 @@ impl<'a> Program<'a> {
     }
 
     /// Why this program cannot start on a directory of the kind `found`.
-    pub(crate) fn reason(self, dir: &Path, found: Kind) -> Reason {
+    pub(crate) fn reason(self, dir: &Path, found: Kind) -> Error {
         let advice = match (self, found) {
-            (Self::Merged, _) => return Reason::NotMerged,
+            (Self::Merged, _) => return Error::new(ErrorKind::Invalid, NOT_MERGED),
             (_, Kind::Store) => "Start it with `leasehold node`, or with the program that wrote it",
             (_, Kind::Own) => "Start it with the program that wrote it",
             (_, Kind::Merged) => {
                 "Start it with the program that wrote it, by `Node::start_merged` or `Orderer::start`"
             }
         };
-        Reason::OtherMachine(self.refusal(dir, found, advice))
+        Error::new(ErrorKind::Invalid, self.refusal(dir, found, advice))
     }
 }
 

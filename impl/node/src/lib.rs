@@ -15,16 +15,14 @@ pub mod frontend;
 mod handle;
 mod kind;
 mod memory;
-#[doc(hidden)]
-pub mod memory_log;
 pub mod merged;
 pub mod node;
 pub mod refound;
-#[doc(hidden)]
 pub mod system;
 
-pub use leasehold_engine::{reason::Reason, state_machine, state_machine::StateMachine, status};
-pub use leasehold_store::{admin, client, client::Client, kv, kv::Store};
+pub use leasehold_engine::error::{Error, ErrorKind};
+pub use leasehold_engine::{state_machine, state_machine::StateMachine, status};
+pub use leasehold_store::{admin, client, client::Client, kv, kv::Store, pending};
 pub use spec;
 
 pub use {config::NodeConfig, node::Node};

@@ -47,6 +47,7 @@ mod call;
 mod checkpoints;
 mod client;
 mod comparison;
+mod drive;
 mod entry;
 mod error;
 mod executor;
@@ -54,8 +55,6 @@ mod executors;
 mod group_machine;
 mod hashes;
 mod held;
-#[doc(hidden)]
-pub mod internal;
 mod layer;
 mod loan;
 mod local;
@@ -71,11 +70,10 @@ mod stream;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
 pub use background::{Job, Spawn};
-pub(crate) use backup::{initial_states, salvage};
-pub use client::{Client, Pending};
+pub use backup::initial_states;
+pub(crate) use backup::salvage;
+pub use client::Client;
 pub use entry::Execution;
-pub use error::Error;
-#[doc(hidden)]
+pub use loan::Loan;
 pub use {group_machine::GroupMachine, layer::Layer, request::Groups};

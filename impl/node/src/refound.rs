@@ -10,24 +10,26 @@ mod store;
 use std::fs;
 use std::path::PathBuf;
 
-use leasehold_engine::internal::{is_marker, noted_trusts};
+use leasehold_engine::error::{Error, ErrorKind};
+use leasehold_engine::host::is_marker;
 use leasehold_engine::members::Foundation;
 use leasehold_engine::payload::Payload;
 use leasehold_engine::settings::Settings;
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
 use leasehold_engine::storage::checkpoint;
 use leasehold_engine::storage::snapshot::{self, Content};
-use leasehold_engine::storage::wal::{self, Examination, Identity, LogError, SettingsError, examine};
+use leasehold_engine::storage::wal::{
+    self, Examination, Identity, LogError, SettingsError, examine, noted_trusts,
+};
 use spec::internal::lineage::are_apart;
 use spec::internal::salvage::{self, Founding, Salvaged};
 use spec::{Delivery, Incarnation, Record, ServerId, Slot};
 pub use store::{GroupSalvage, Salvage};
-use thiserror::Error;
 
 use crate::kind::{Kind, Program};
 
 /// Why the disks cannot be used. Nothing was changed.
-#[derive(Debug, Error)]
+#[derive(Debug, thiserror::Error)]
 pub enum RefoundError {
     /// A directory cannot be read.
     #[error(transparent)]
@@ -283,5 +285,15 @@ impl Survivors {
             }
         }
         Ok((Left { machine, certain, last }, is_complete))
+    }
+}
+
+impl From<RefoundError> for Error {
+    fn from(error: RefoundError) -> Self {
+        let kind = match &error {
+            RefoundError::Log(error) => error.kind(),
+            _ => ErrorKind::Other,
+        };
+        Self::new(kind, error)
     }
 }

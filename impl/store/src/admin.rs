@@ -2,12 +2,12 @@
 //!
 //! A [`Command`] names a goal. [`plan`] reads the cluster linearizably, derives the [`Step`]s that are still missing, and checks them
 //! all. [`run`] does the same and carries them out. Every step leaves a cluster that works, so a command may be dropped at any point;
-//! running it again finishes it. An [`Error`] says which steps were done.
+//! running it again finishes it. The message of an [`Error`] says which steps were done, and so does its cause, an [`Unfinished`].
 //!
 //! ```no_run
 //! # use leasehold_store::{admin, client::Client};
 //! # use spec::ServerId;
-//! # async fn retire(client: &Client) -> Result<(), admin::Error> {
+//! # async fn retire(client: &Client) -> Result<(), leasehold_store::Error> {
 //! let command = admin::Command::Remove(ServerId(2));
 //! let outcome = admin::run(client, &command, &admin::Options::default(), |event| println!("{event:?}")).await?;
 //! assert!(outcome.may_switch_off.contains(ServerId(2)));
@@ -28,13 +28,14 @@ mod survey;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use leasehold_engine::error::Error;
 use leasehold_engine::members::{Contacts, Members};
 use spec::shard::GroupId;
 use spec::{Membership, ServerId, ServerSet};
 
 use crate::client::Client;
 pub use crate::client::membership::members;
-pub use error::{Cause, Error};
+pub use error::{Cause, Unfinished};
 use progress::Progress;
 pub use step::{Event, Step};
 pub use survey::{groups, members_of};
@@ -137,7 +138,7 @@ pub async fn plan(client: &Client, command: &Command, options: &Options) -> Resu
         Command::RemoveGroup(group) => placement::plan_remove(client, *group).await.map(|(plan, _)| plan),
         _ => membership::plan(client, command, options).await,
     };
-    planned.map_err(|cause| Error { done: Vec::new(), uncertain: None, cause })
+    planned.map_err(|cause| Unfinished { done: Vec::new(), uncertain: None, cause }.into())
 }
 
 /// Checks a command, and carries it out. `report` is told of its progress.

@@ -6,9 +6,8 @@
 //! A key with a lifetime lives at least that long by the leader's clock, and at most half a second longer unless the leader
 //! changes. If no tick can be committed by then, reads of that key wait.
 
-#[doc(hidden)]
 pub mod allowance;
-#[doc(hidden)]
+#[allow(missing_docs, reason = "it serves only Leasehold's own packages")]
 pub mod control;
 mod dialect;
 pub(crate) mod effect;
@@ -27,9 +26,9 @@ mod record;
 mod records;
 mod reply;
 mod request;
-#[doc(hidden)]
+#[allow(missing_docs, reason = "it serves only Leasehold's own packages")]
 pub mod router;
-#[doc(hidden)]
+#[allow(missing_docs, reason = "it serves only Leasehold's own packages")]
 pub mod salvage;
 mod sharing;
 mod snapshot;
@@ -44,9 +43,7 @@ mod views;
 use serde::Serialize;
 use spec::shard::Partition;
 
-#[doc(hidden)]
 pub use dialect::Dialect;
-#[doc(hidden)]
 pub use feed::is_store;
 pub use quota::Usage;
 pub use reply::{Entry, Outcome, Reply};
@@ -77,5 +74,5 @@ pub fn partition_of(key: &[u8], initial_groups: u16) -> Partition {
 }
 
 fn encode(value: &impl Serialize) -> Vec<u8> {
-    postcard::to_allocvec(value).expect("byte strings always encode")
+    postcard::to_vec(value).expect("byte strings always encode")
 }

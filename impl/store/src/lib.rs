@@ -9,7 +9,7 @@
 pub mod admin;
 mod byte_string;
 pub mod client;
-#[doc(hidden)]
-pub mod internal;
 pub mod kv;
 pub mod pending;
+
+pub use leasehold_engine::error::{Error, ErrorKind};

@@ -190,7 +190,7 @@ impl Owners {
         if destination.groups <= 1 && client::groups(destination, timeout)?.is_none_or(is_alone) {
             return Ok(Self::default());
         }
-        let client = Client::connect(destination)?;
+        let client = Client::connect(destination).map_err(io::Error::other)?;
         let owners = client.store().partitions().wait().map_err(|_| LoadError::NoAnswer(client.timeout()))?;
         Ok(Self(owners.into(), destination.groups))
     }

@@ -4,12 +4,5 @@
 
 #![warn(missing_docs)]
 
-#[doc(hidden)]
 pub mod fuzzing;
-#[doc(hidden)]
-pub mod internal;
 pub mod sim;
-
-// Released paths.
-#[doc(hidden)]
-pub use leasehold_testbed::{load, testbed};

@@ -7,15 +7,15 @@ use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 use std::{env, io};
 
-use leasehold::client::{Operation, Outcome, Session};
-use leasehold::clock::{BootClock, Clock, to_duration};
 use leasehold::config::NodeConfig;
 use leasehold::kv::Change;
-use leasehold::load::{self, Load};
 use leasehold::node::GROUP;
-use leasehold::rng::Rng;
 use leasehold::spec::LocalTime;
 use leasehold::status::Counters;
+use leasehold_engine::clock::{BootClock, Clock, to_duration};
+use leasehold_engine::rng::Rng;
+use leasehold_store::client::{Operation, Outcome, Session};
+use leasehold_testbed::load::{self, Load};
 use leasehold_transport::datagram::Packer;
 use leasehold_transport::{Credentials, Entropy, Network, Origin, Received, Sender, Socket, decode};
 

@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicBool;
 use std::thread::{scope, sleep};
 use std::time::Duration;
 
-use leasehold::load::{self, Load};
+use leasehold_testbed::load::{self, Load};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::support::{Cluster, TIMEOUT, report_of};

@@ -7,15 +7,17 @@ use std::time::Duration;
 use std::{fs, thread};
 
 use leasehold::client::poll_status;
-use leasehold::config::{DEFAULT_CLUSTER, NodeConfig};
+use leasehold::config::NodeConfig;
 use leasehold::data;
 use leasehold::kv::Store;
-use leasehold::names::Resolver;
 use leasehold::node::Node;
-use leasehold::testbed::{FreshKeys, free_addresses};
+use leasehold::testbed::free_addresses;
+use leasehold_engine::names::Resolver;
 use leasehold_engine::status::Status;
 use leasehold_engine::telemetry::sample;
 use leasehold_engine::wire::{Answer, Request, Response};
+use leasehold_node::config::DEFAULT_CLUSTER;
+use leasehold_testbed::testbed::FreshKeys;
 use leasehold_transport::{Origin, Received, Sender, Socket, decode};
 use spec::{Membership, ServerId};
 

@@ -3,8 +3,8 @@
 use std::fs;
 
 use leasehold::kv::Change;
-use leasehold::members::Foundation;
 use leasehold::spec::ServerId;
+use leasehold_engine::members::Foundation;
 
 use crate::support::{Cluster, Run, assert_there, leasehold, put, wait_until};
 

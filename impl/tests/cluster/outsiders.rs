@@ -4,10 +4,10 @@ use crate::support::{Cluster, Ran, Run, TIMEOUT, connect, http, leasehold, set, 
 use leasehold::client::Client;
 use leasehold::data::{self, Recover};
 use leasehold::kv::{Change, Question, Reply, Store, partition_of};
-use leasehold::members::Contact;
-use leasehold::rng::Rng;
 use leasehold::spec::{self, ServerId, Slot};
-use leasehold::state_machine::StateMachine;
+use leasehold::state_machine::{Extension, StateMachine};
+use leasehold_engine::members::Contact;
+use leasehold_engine::rng::Rng;
 
 /// Servers whose files list only those that were there before them.
 fn start(founders: u8, spares: u8, groups: u16) -> Cluster {
@@ -180,7 +180,7 @@ fn the_directory_finds_a_group_for_a_server_that_knows_none_of_its_members() {
             directory.apply(slot, &update.value.0);
         }
     }
-    assert!(directory.recorded_members().iter().any(|(_, epoch)| epoch.membership.voters == set(&[2])));
+    assert!(directory.recorded_epochs().iter().any(|(_, epoch)| epoch.membership.voters == set(&[2])));
     // What server 0 has only heard is lost in a restart.
     cluster.stop(0);
     cluster.launch(0);

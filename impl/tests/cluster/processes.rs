@@ -6,8 +6,8 @@ use std::net::UdpSocket;
 use std::path::Path;
 
 use crate::support::{Cluster, Ran, Run, assert_there, joined, leasehold, put, wait_for, wait_until};
-use leasehold::rng::Rng;
 use leasehold::status::Standing;
+use leasehold_engine::rng::Rng;
 
 #[needs::long]
 #[test]

@@ -7,12 +7,12 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use crate::support::{Cluster, assert_there, connect, put, wait_until};
+use leasehold::ErrorKind;
 use leasehold::client::Client;
-use leasehold::exit::Exit;
 use leasehold::kv::{Change, Store};
 use leasehold::node::Node;
 use leasehold::status::Standing;
-use leasehold::storage::wal::{Examination, examine};
+use leasehold_engine::storage::wal::{Examination, examine};
 
 const UPDATES: u32 = 50;
 
@@ -80,7 +80,7 @@ fn a_server_with_a_flipped_byte_in_its_log_votes_only_once_it_has_learnt_again_w
     let after = fs::read(cluster.segment(0)).unwrap();
     let written = before.iter().rposition(|&byte| byte != 0).unwrap();
     assert!(after[..written] == before[..written], "something was written over");
-    let place = |gaps: Vec<leasehold::storage::wal::DamagedRange>| {
+    let place = |gaps: Vec<leasehold_engine::storage::wal::DamagedRange>| {
         gaps.into_iter().map(|gap| (gap.offset, gap.end_offset)).collect()
     };
     let places: [Vec<_>; 2] = [place(found(&cluster, 0).damaged), place(gaps)];
@@ -141,7 +141,7 @@ fn a_single_server_that_lost_votes_is_refused_for_nobody_else_knows_them() {
     let bytes = fs::read(&path).unwrap();
     flip_at(&path, bytes.windows(6).position(|window| window == b"second").unwrap() as u64);
     let refused = Node::start(&config, Store::default()).unwrap_err();
-    assert_eq!(refused.exit(), Exit::DamagedData, "{refused}");
+    assert_eq!(refused.kind(), ErrorKind::DamagedData, "{refused}");
     assert!(refused.to_string().contains(&format!("slots up to {last}:")), "{refused}");
 }
 

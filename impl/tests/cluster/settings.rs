@@ -7,10 +7,11 @@ use std::thread;
 use std::time::Duration;
 
 use crate::support::{Cluster, TIMEOUT};
+use leasehold::ErrorKind;
 use leasehold::config::NodeConfig;
-use leasehold::exit::Exit;
 use leasehold::kv::Store;
-use leasehold::node::{Node, NodeError, Notice, StartError};
+use leasehold::node::{Node, Notice};
+use leasehold_engine::host::NodeError;
 
 /// Long enough for several elections.
 const LONG: Duration = Duration::from_secs(2);
@@ -50,7 +51,7 @@ fn a_server_with_other_quorums_is_left_alone_until_it_is_configured_as_the_rest(
     let alone = odd.propose("");
     thread::sleep(LONG);
     odd.stop().unwrap();
-    assert_eq!(alone.wait(), Err(NodeError::OutcomeUnknown), "it takes part with its own quorums");
+    assert_eq!(alone.wait(), Err(NodeError::OutcomeUnknown.into()), "it takes part with its own quorums");
 
     (other.phase1_quorum, other.phase2_quorum) = (Some(2), None);
     let (corrected, _alarms) = start(&other);
@@ -76,7 +77,7 @@ fn servers_do_not_start_with_other_settings_than_their_data_was_made_with() {
     let refused = |config: &NodeConfig| Node::start_groups(config, |_| Store::default(), |_| {}).unwrap_err();
     for (wanted, other) in &others {
         let error = refused(other);
-        assert!(matches!(error, StartError::Settings(_)) && error.exit() == Exit::Usage, "{error}");
+        assert!(error.kind() == ErrorKind::Invalid, "{error}");
         assert!(error.to_string().contains(wanted), "{error}");
     }
 
@@ -86,7 +87,7 @@ fn servers_do_not_start_with_other_settings_than_their_data_was_made_with() {
     start(right).0.stop().unwrap();
     assert!(refused(&others[0].1).to_string().contains("made with founders = 3"));
     fs::write(&note, "servers = 3").unwrap();
-    assert_eq!(refused(right).exit(), Exit::DamagedData);
+    assert_eq!(refused(right).kind(), ErrorKind::DamagedData);
 }
 
 #[test]
@@ -103,5 +104,5 @@ fn a_new_cluster_may_be_corrected_until_there_is_data() {
         nodes.into_iter().for_each(|node| node.stop().unwrap());
     }
     configs[0].sessions = 9;
-    assert_matches!(Node::start(&configs[0], Store::default()), Err(StartError::Settings(_)));
+    assert_matches!(Node::start(&configs[0], Store::default()), Err(ref error) if error.kind() == ErrorKind::Invalid && error.to_string().contains("made with"));
 }

@@ -10,20 +10,22 @@ use std::time::Duration;
 use crate::support::{
     Cluster, Ran, Run, Running, SetOnDrop, TIMEOUT, leasehold, report_of, stdout_of, wait_for, wait_until,
 };
+use leasehold::Error;
 use leasehold::client::Destination;
-use leasehold::client::feed::{Applied, FeedError, Start, Watcher};
-use leasehold::config::{DEFAULT_CLUSTER, DEFAULT_DATAGRAM_BYTES, NodeConfig};
-use leasehold::load::{self, Generator, KeyDistribution, Load, Traced};
+use leasehold::client::feed::{Applied, Start, Watcher};
+use leasehold::config::NodeConfig;
 use leasehold::pending::wait;
 use leasehold::spec::{SessionId, Slot};
-use leasehold::testbed::BenchDirectory;
-use leasehold::wire::{Answer, Ask, Request, Response};
+use leasehold_engine::wire::{Answer, Ask, Request, Response};
+use leasehold_node::config::{DEFAULT_CLUSTER, DEFAULT_DATAGRAM_BYTES};
+use leasehold_testbed::load::{self, Generator, KeyDistribution, Load, Traced};
+use leasehold_testbed::testbed::BenchDirectory;
 use leasehold_transport::{Origin, Received, Sender, Socket, decode};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 #[cfg(target_os = "linux")]
-use leasehold::testbed::is_in_memory;
+use leasehold_testbed::testbed::is_in_memory;
 
 /// The server below stalls once, for so long, before it answers the update with this number.
 const STALL: Duration = Duration::from_millis(300);
@@ -202,9 +204,8 @@ fn a_named_directory_is_used_even_in_memory_and_the_flag_beats_the_variable() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn memory_keeps_the_data_in_memory_and_says_that_nothing_is_durable() {
-    assert_data_in(MEMORY, "--memory", &[(BenchDirectory::VARIABLE, DISK)]);
-    assert!(bench("--memory", &[]).stdout.starts_with("NOT DURABLE: "));
+fn data_in_memory_is_called_not_durable() {
+    assert!(bench("--data /dev/shm", &[]).stdout.starts_with("NOT DURABLE: "));
 }
 
 #[test]
@@ -214,28 +215,12 @@ fn options_that_cannot_work_are_refused_with_the_reason() {
             "--data /no/such/directory",
             "in /no/such/directory: entity not found. Name a directory that exists",
         ),
-        ("--data /var/tmp --memory", "cannot be used with"),
-        ("--csv --json", "cannot be used with"),
         ("--key-distribution normal", "possible values: uniform, zipf"),
     ] {
         let output = bench(options, &[]);
         assert_eq!(output.code, 2, "{output:?}");
         assert!(output.stderr.contains(reason), "{output:?}");
     }
-}
-
-#[test]
-fn csv_is_the_header_of_the_first_release_and_one_line() {
-    let printed = bench("--csv", &[]).stdout;
-    let [header, line] = printed.lines().collect::<Vec<_>>()[..] else { panic!("{printed}") };
-    assert_eq!(
-        header,
-        "servers,clients,value_bytes,read_share,seconds,ops,ops_per_s,unknown,unfinished,\
-         p50_us,p90_us,p99_us,p999_us,max_us"
-    );
-    let values: Vec<f64> = line.split(',').map(|value| value.parse().unwrap()).collect();
-    assert_eq!((values.len(), &values[..5]), (14, &[1.0, 2.0, 256.0, 0.0, 0.2][..]));
-    assert!((values[5] / 0.2 - values[6]).abs() < 0.1 && values[9..].is_sorted(), "{line}");
 }
 
 #[needs::long]
@@ -254,7 +239,7 @@ fn zipf_writes_the_first_of_a_million_keys_and_uniform_does_not() {
             let mut note = |applied: Applied| {
                 let keys = applied.effects.into_iter().map(|effect| String::from_utf8(effect.key).unwrap());
                 written.extend(keys.map(|key| key.rsplit('/').next().unwrap().to_owned()));
-                Ok::<_, FeedError>(())
+                Ok::<_, Error>(())
             };
             wait(watcher.advance(&mut note)).unwrap();
         }

@@ -5,9 +5,9 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
 use crate::support::{Ran, Run, leasehold};
-use leasehold::payload::Payload;
-use leasehold::storage::snapshot::Content;
-use leasehold::storage::wal::{Identity, Log, LogError, LogOptions};
+use leasehold_engine::payload::Payload;
+use leasehold_engine::storage::snapshot::Content;
+use leasehold_engine::storage::wal::{Identity, Log, LogError, LogOptions};
 use serde_json::{Value, json};
 use spec::{Record, ServerId, SessionId, Slot, Snapshot, Span, Update, View};
 use tempfile::TempDir;

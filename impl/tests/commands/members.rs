@@ -4,12 +4,12 @@ use std::assert_matches;
 use std::time::Duration;
 
 use crate::support::{Cluster, Run, assert_there, connect, edit_config, leasehold, put, wait_until};
-use leasehold::client::ClientError;
+use leasehold::ErrorKind;
 use leasehold::config::NodeConfig;
 use leasehold::kv::{Question, Reply};
-use leasehold::members::{Contacts, Members};
 use leasehold::spec::{ServerId, ServerSet};
 use leasehold::status::Standing;
+use leasehold_engine::members::{Contacts, Members};
 
 const FOUNDERS: u8 = 3;
 
@@ -134,7 +134,7 @@ fn members_that_cannot_be_right_are_refused_and_say_what_to_do() {
     let seen = client.members().wait().unwrap();
     change(&seen, &[0, 1]).unwrap();
     change(&seen, &[0, 1]).unwrap(); // A retry succeeds: the change is already in force.
-    assert_matches!(change(&seen, &[0]), Err(ClientError::Superseded));
+    assert_matches!(change(&seen, &[0]), Err(ref error) if error.kind() == ErrorKind::Refused);
     cluster.assert_says("members add 2", 1, &["server 2 was removed earlier", "Set it up as a new server"]);
 
     let leader = usize::from(client.members().wait().unwrap().server.0);
@@ -168,7 +168,10 @@ fn a_client_that_may_write_may_not_change_the_members_unless_it_is_an_operator()
     cluster.assert_says("members list", 0, &["leads"]);
     // Nor may it decide where data lives. A repeated request may end as one of unknown outcome.
     let store = cluster.client().store();
-    wait_until("it is refused", || matches!(store.add_group(None).wait(), Err(ClientError::Forbidden)));
+    wait_until(
+        "it is refused",
+        || matches!(store.add_group(None).wait(), Err(ref error) if error.kind() == ErrorKind::Forbidden),
+    );
     assert_eq!(cluster.node(0).status().unwrap().groups, 1);
     for action in ["add", "spread"] {
         let said = cluster.run(&format!("groups {action}")).stderr;

@@ -6,11 +6,12 @@ use std::net::SocketAddr;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
+use leasehold::ErrorKind;
 use leasehold::admin::{self, Event, Options};
-use leasehold::client::{Client, ClientError};
+use leasehold::client::Client;
 use leasehold::kv::Change;
-use leasehold::members::{Contact, Foundation, Members};
 use leasehold::spec::{ServerId, ServerSet};
+use leasehold_engine::members::{Contact, Foundation, Members};
 
 use crate::support::{Cluster, Run, leasehold, set, wait_until};
 
@@ -184,7 +185,7 @@ fn a_group_that_was_founded_while_one_of_its_servers_left_gets_no_keys() {
     let found = Change::Found { group: 1, foundation: Foundation::like(&members(&cluster, 0)).encode() };
     cluster.assert_says("members remove 2", 0, &["server 2 may be switched off"]);
     let refused = cluster.client().store().add_group(Some(set(&[1, 2]))).wait();
-    assert_matches!(refused, Err(ClientError::NotTheseMembers(_)));
+    assert_matches!(refused, Err(ref error) if error.kind() == ErrorKind::Refused);
     cluster.client().propose(found.encode()).wait().unwrap();
     cluster.assert_says("groups spread", 1, &["group 1 gets no keys", "server 2", "Nothing was changed"]);
     cluster.assert_says("members --group 1 remove 2", 0, &[]);

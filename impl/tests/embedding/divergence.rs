@@ -2,9 +2,9 @@
 
 use crate::support::{Cluster, wait_until};
 use leasehold::node::Node;
-use leasehold::server::Stopped;
 use leasehold::spec::Slot;
 use leasehold::state_machine::StateMachine;
+use leasehold_engine::server::Stopped;
 
 /// A counter that miscounts once on one server.
 struct Counter {
@@ -39,7 +39,7 @@ fn the_server_whose_state_differs_from_the_others_halts_and_they_go_on() {
         wrong.is_finished()
     });
     let stopped = wrong.stop().unwrap_err();
-    let Stopped::Diverged(diverged) = &stopped else { panic!("{stopped}") };
+    let Some(Stopped::Diverged(diverged)) = stopped.downcast_ref() else { panic!("{stopped}") };
     assert_eq!((diverged.group, diverged.slot), (0, Slot(128)), "{diverged}");
     assert!(stopped.to_string().contains("server 0's to") && stopped.to_string().contains("deterministic"));
     for _ in 0..200 {

@@ -8,9 +8,10 @@ use std::task::{Context, Waker};
 use std::thread;
 
 use crate::support::{Cluster, wait_until};
-use leasehold::node::{Node, NodeError};
+use leasehold::node::Node;
 use leasehold::spec::Slot;
 use leasehold::state_machine::StateMachine;
+use leasehold_engine::host::NodeError;
 
 /// Counts its updates.
 #[derive(Default)]
@@ -47,8 +48,8 @@ fn every_node_takes_many_updates_at_once_and_reads_all_that_were_acknowledged() 
         let leader = nodes.iter().position(is_leader).unwrap_or(0);
         let handle = nodes[leader].handle();
         nodes.remove(leader).stop().unwrap();
-        assert_eq!(handle.propose("late").wait(), Err(NodeError::OutcomeUnknown));
-        assert_eq!(handle.read("").wait(), Err(NodeError::Stopped));
+        assert_eq!(handle.propose("late").wait(), Err(NodeError::OutcomeUnknown.into()));
+        assert_eq!(handle.read("").wait(), Err(NodeError::Stopped.into()));
     }
 }
 
@@ -78,8 +79,8 @@ fn a_slow_machine_takes_a_bounded_part_of_100_000_calls_and_applies_each_of_that
     drop(block);
     let results = calls
         .into_iter()
-        .map(leasehold::node::Pending::wait)
-        .filter(|result| *result != Err(NodeError::Busy));
+        .map(leasehold::pending::Pending::wait)
+        .filter(|result| *result != Err(NodeError::Busy.into()));
     let taken = results.fold(0, |taken, result| result.map(|_| taken + 1).unwrap());
     let waiting = (64 << 20) / BYTES;
     assert!((waiting * 9 / 10..=waiting + cluster.config(0).window).contains(&taken), "{taken}");

@@ -1,29 +1,27 @@
 //! A data directory belongs to one kind of state machine.
 
-use std::assert_matches;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 
 use leasehold::data::{self, Recover};
 use leasehold::kv::Change;
-use leasehold::node::StartError;
 use leasehold::spec::Slot;
-use leasehold::{Node, Reason, Store};
+use leasehold::{Error, ErrorKind, Node, Store};
 
 use crate::embedding::wrapped::Wrapper;
 use crate::support::{Cluster, Run, Tally, leasehold, wait_until};
 
 const KINDS: [&str; 3] = ["store", "own", "merged"];
 
-fn start(cluster: &Cluster, kind: &str) -> Result<Node, StartError> {
+fn start(cluster: &Cluster, kind: &str) -> Result<Node, Error> {
     let config = cluster.config(0);
     match kind {
         "store" => Node::start(&config, Store::default()),
         "wrapper" => Node::start(&config, Wrapper::<true>(Store::default())),
         "bare wrapper" => Node::start(&config, Wrapper::<false>(Store::default())),
         "own" => Node::start(&config, Tally::default()),
-        _ => Node::start_merged(&config.into(), Tally::default(), |_| {}),
+        _ => Node::start_merged(&config, Tally::default(), |_| {}),
     }
 }
 
@@ -62,8 +60,8 @@ fn unmark(cluster: &Cluster) {
 fn assert_only_for(cluster: &Cluster, kind: &str) {
     let before = files(cluster);
     for other in KINDS.into_iter().filter(|&other| other != kind) {
-        let reason = start(cluster, other).err().and_then(|error| error.reason());
-        assert_matches!(reason, Some(Reason::OtherMachine(_) | Reason::NotMerged), "{other} on {kind}");
+        let refusal = start(cluster, other).err().map(|error| error.kind());
+        assert_eq!(refusal, Some(ErrorKind::Invalid), "{other} on {kind}");
     }
     assert_eq!(files(cluster), before);
     start(cluster, kind).unwrap();

@@ -6,8 +6,8 @@ mod planted;
 use std::time::Duration;
 
 use leasehold::StateMachine;
-use leasehold::clock::millis;
 use leasehold::sim::{Cause, Failure, Fault, Findings, Plan, Simulation};
+use leasehold_engine::clock::millis;
 use planted::{Generations, Jobs, Members, Registry, Shares, Stamp, Tickets, Timer, Uses, simulation};
 
 #[track_caller]

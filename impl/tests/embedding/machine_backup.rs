@@ -5,11 +5,11 @@ use std::path::Path;
 use std::sync::mpsc;
 use std::{fs, io};
 
-use leasehold::backup::{self, Error};
 use leasehold::data::{self, Recover};
 use leasehold::spec::Slot;
 use leasehold::state_machine::Frozen;
-use leasehold::{Node, NodeConfig, Reason, StateMachine, Store};
+use leasehold::{ErrorKind, Node, NodeConfig, StateMachine, Store, backup};
+use leasehold_engine::reason::Reason;
 
 use crate::support::{Cluster, Tally, assert_there, put, wait_until};
 
@@ -19,7 +19,7 @@ const NEW: &str = "cluster = 2\nsnapshot_slots = 8";
 
 fn start(config: &NodeConfig, is_merged: bool) -> Node {
     match is_merged {
-        true => Node::start_merged(&config.clone().into(), Tally::default(), |_| {}).unwrap(),
+        true => Node::start_merged(&config, Tally::default(), |_| {}).unwrap(),
         false => Node::start_groups(config, |_| Tally::default(), |_| {}).unwrap(),
     }
 }
@@ -57,7 +57,8 @@ fn assert_comes_back(groups: u16, is_merged: bool) {
     for (file, founders, count) in [(&taken, 2, 20), (&salvaged, 1, 21)] {
         let new = restored(founders, groups + u16::from(is_merged), file);
         assert!(
-            Node::start_groups(&new.config(0), |_| Store::default(), |_| {}).unwrap_err().reason().is_some()
+            Node::start_groups(&new.config(0), |_| Store::default(), |_| {}).unwrap_err().kind()
+                == ErrorKind::Invalid
         );
         for round in 1..=2 {
             let nodes = start_all(&new);
@@ -111,7 +112,7 @@ fn a_founder_with_another_backup_is_shut_out() {
     backup::restore(&cluster.config(2), other).unwrap();
     let [first, _second, odd] = [0, 1, 2].map(|server| start(&cluster.config(server), false));
     wait_until("it stops", || odd.is_finished());
-    assert_matches!(odd.stop().unwrap_err().reason(), Some(Reason::OtherCluster(_)));
+    assert_matches!(odd.stop().unwrap_err().downcast_ref::<Reason>().cloned(), Some(Reason::OtherCluster(_)));
     assert_eq!(add(&first, 0).1, 4);
 }
 
@@ -120,7 +121,7 @@ fn a_backup_is_written_as_it_always_was() {
     let part =
         |slot, state: &'static [u8]| -> (_, Frozen) { (Slot(slot), Box::new(|out| out.write_all(state))) };
     let (file, parts) = (tempfile::NamedTempFile::new().unwrap(), vec![part(9, b"3"), part(300, b"4")]);
-    leasehold_engine::internal::Backup { cluster: 1, kind: 2, parts }.write(file.path()).unwrap();
+    leasehold_engine::storage::wal::Backup { cluster: 1, kind: 2, parts }.write(file.path()).unwrap();
     assert_eq!(fs::read(&file).unwrap(), fs::read(GOLDEN).unwrap());
 }
 
@@ -187,9 +188,9 @@ fn a_backup_holds_up_no_update_and_one_that_fails_leaves_the_last_in_place() {
     let (pending, hold) = (node.back_up(&path), holds.recv().unwrap());
     add(&node, 0);
     drop((hold, node));
-    assert_matches!(pending.wait(), Err(Error::File { .. }));
+    assert_matches!(pending.wait(), Err(ref error) if error.kind() == ErrorKind::Disk);
     let without = Node::start(&cluster.config(0), Failing(None)).unwrap().back_up(&path).wait();
-    assert_matches!(without, Err(Error::NoSnapshots));
+    assert_matches!(without, Err(ref error) if error.kind() == ErrorKind::Invalid && error.to_string().contains("takes no snapshots"));
     assert_eq!((fs::read(&path).unwrap(), fs::read_dir(&directory).unwrap().count()), ("the last".into(), 1));
 
     // A machine that took no snapshots is salvaged by a version that does.
@@ -208,9 +209,9 @@ fn the_store_comes_back_unless_it_is_split() {
     assert_there(&new.client(), 1);
 
     old.assert_says("groups add", 0, &[]);
-    assert_matches!(old.node(0).back_up(&path).wait(), Err(Error::SplitStore));
+    assert_matches!(old.node(0).back_up(&path).wait(), Err(ref error) if error.kind() == ErrorKind::Invalid && error.to_string().contains("kv export"));
     old.stop(0);
-    assert_matches!(backup::salvage(&[old.data(0)], |_| Store::default(), &path), Err(Error::SplitStore));
+    assert_matches!(backup::salvage(&[old.data(0)], |_| Store::default(), &path), Err(ref error) if error.kind() == ErrorKind::Invalid && error.to_string().contains("kv export"));
     let foreign = backup::salvage(&[old.data(0)], |_| Tally::default(), &path).unwrap_err();
     assert!(foreign.to_string().contains("belongs to the key-value store"), "{foreign}");
 }

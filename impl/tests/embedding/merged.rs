@@ -11,8 +11,8 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
 
-use leasehold::merged::{Client, Error, Execution};
-use leasehold::{Node, Reason, Store};
+use leasehold::merged::{Client, Execution};
+use leasehold::{ErrorKind, Node, Store};
 
 use crate::embedding::examples::program;
 use crate::support::{Cluster, Run, Running, SetOnDrop, edit_config, leasehold, put, wait_for, wait_until};
@@ -169,7 +169,10 @@ fn all_copies_agree_and_the_history_is_linearizable_while_leaders_die_and_an_exe
 fn servers_may_only_order_or_only_execute_and_a_new_executor_needs_no_other() {
     let mut accounts = Accounts::start("order", 2);
     let (client, impatient) = (accounts.client(), accounts.impatient());
-    wait_until("a read fails", || matches!(impatient.read("ann").wait(), Err(Error::NoAnswer(None))));
+    wait_until(
+        "a read fails",
+        || matches!(impatient.read("ann").wait(), Err(ref error) if error.kind() == ErrorKind::NoAnswer && error.to_string().contains("no executor")),
+    );
     assert_eq!(accounts.execution(0), None);
 
     accounts.launch(3, "execute");
@@ -210,10 +213,13 @@ fn while_a_group_has_no_majority_all_wait_and_say_for_which() {
     accounts.processes.retain(|&server, _| server < 2);
 
     let client = accounts.impatient();
-    wait_until("an update waits", || matches!(client.propose("").wait(), Err(Error::ResultLate(Some(1)))));
+    wait_until(
+        "an update waits",
+        || matches!(client.propose("").wait(), Err(ref error) if error.kind() == ErrorKind::ResultLost && error.to_string().contains("waits for group 1")),
+    );
     wait_until("a read waits", || {
         let _ = client.propose("").wait();
-        matches!(client.read("ann").wait(), Err(Error::NoAnswer(Some(1))))
+        matches!(client.read("ann").wait(), Err(ref error) if error.kind() == ErrorKind::NoAnswer && error.to_string().contains("waits for group 1"))
     });
     wait_until("the verdict", || {
         accounts
@@ -235,9 +241,9 @@ fn while_a_group_has_no_majority_all_wait_and_say_for_which() {
 fn a_plain_client_and_another_number_of_groups_are_refused_by_name() {
     let mut accounts = Accounts::start("execute", 0);
     let plain = accounts.cluster.client();
-    assert_eq!(plain.propose("deposit ann 5").wait().unwrap_err().reason(), Some(Reason::Merged));
+    assert_eq!(plain.propose("deposit ann 5").wait().unwrap_err().kind(), ErrorKind::Incompatible);
     for query in ["", "ann"] {
-        assert_eq!(plain.read(query).wait().unwrap_err().reason(), Some(Reason::Merged));
+        assert_eq!(plain.read(query).wait().unwrap_err().kind(), ErrorKind::Incompatible);
     }
     assert_eq!(accounts.ask(0, "deposit ann 1"), 1);
     let leader = accounts.leader(0);
@@ -251,13 +257,13 @@ fn an_ordinary_cluster_and_its_data_are_not_taken_for_merged_ones() {
     let mut cluster = Cluster::of(1).in_process().start();
     put(&cluster.client(), 1);
     let client = Client::over(&cluster.client()).unwrap();
-    assert_matches!(client.propose("u").wait(), Err(Error::NotMerged));
-    assert_matches!(client.propose(vec![0; 2 << 20]).wait(), Err(Error::TooLong(_)));
+    assert_matches!(client.propose("u").wait(), Err(ref error) if error.kind() == ErrorKind::Incompatible);
+    assert_matches!(client.propose(vec![0; 2 << 20]).wait(), Err(ref error) if error.kind() == ErrorKind::TooLong);
     cluster.stop(0);
     let mut config = cluster.config(0);
-    for (groups, reason) in [(1, Reason::NotMerged), (0, Reason::Groups(0))] {
+    for (groups, reason) in [(1, "does not merge its groups"), (0, "configure 1 to 64")] {
         config.groups = groups;
-        let refused = Node::start_merged(&config.clone().into(), Store::default(), |_| {}).unwrap_err();
-        assert_eq!(refused.reason(), Some(reason));
+        let refused = Node::start_merged(&config, Store::default(), |_| {}).unwrap_err();
+        assert!(refused.kind() == ErrorKind::Invalid && refused.to_string().contains(reason), "{refused}");
     }
 }

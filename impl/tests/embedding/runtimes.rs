@@ -4,8 +4,7 @@ use std::assert_matches;
 use std::net::TcpListener;
 use std::thread;
 
-use leasehold::node::StartError;
-use leasehold::{Node, NodeConfig, Store, merged};
+use leasehold::{ErrorKind, Node, NodeConfig, Store, merged};
 use tokio::runtime::Builder;
 
 use crate::support::{Cluster, wait_until};
@@ -38,7 +37,7 @@ fn a_port_in_use_is_an_error() {
     in_both_runtimes(|| async {
         let (cluster, taken) = (Cluster::of(1).prepare(), TcpListener::bind("127.0.0.1:0").unwrap());
         let config = NodeConfig { page: taken.local_addr().ok(), ..cluster.config(0) };
-        assert_matches!(Node::start(&config, Store::default()), Err(StartError::Page(_)));
+        assert_matches!(Node::start(&config, Store::default()), Err(ref error) if error.kind() == ErrorKind::Other && error.to_string().contains("page"));
     });
 }
 
@@ -46,7 +45,7 @@ fn a_port_in_use_is_an_error() {
 fn a_merged_node_and_its_client_work() {
     in_both_runtimes(|| async {
         let cluster = Cluster::of(1).groups(2).settings("page = \"127.0.0.1:0\"").prepare();
-        let node = Node::start_merged(&cluster.config(0).into(), Store::default(), |_| {}).unwrap();
+        let node = Node::start_merged(&cluster.config(0), Store::default(), |_| {}).unwrap();
         node.propose("one").await.unwrap();
         merged::Client::over(&cluster.client()).unwrap().propose("two").await.unwrap();
     });

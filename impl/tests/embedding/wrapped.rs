@@ -4,10 +4,9 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 
 use leasehold::kv::Change;
-use leasehold::node::StartError;
 use leasehold::spec::Slot;
-use leasehold::state_machine::{AppliedLog, Extension, NotASnapshot};
-use leasehold::{Node, StateMachine, Store};
+use leasehold::state_machine::{Extension, NotASnapshot};
+use leasehold::{ErrorKind, Node, StateMachine, Store};
 
 use crate::support::{Cluster, wait_until};
 
@@ -36,27 +35,6 @@ impl<const WHOLE: bool> StateMachine for Wrapper<WHOLE> {
     }
 }
 
-/// Written before there was an extension.
-struct Released(Store);
-
-impl StateMachine for Released {
-    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
-        self.0.apply(slot, update)
-    }
-
-    fn query(&self, query: &[u8]) -> Vec<u8> {
-        self.0.query(query)
-    }
-
-    fn apply_with_notes(&mut self, slot: Slot, update: &[u8], notes: &mut Vec<u8>) -> Vec<u8> {
-        self.0.apply_with_notes(slot, update, notes)
-    }
-
-    fn query_log(&self, query: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
-        self.0.query_log(query, log)
-    }
-}
-
 fn with_redis() -> Cluster {
     Cluster::of(1).in_process().settings("redis = \"127.0.0.1:0\"").prepare()
 }
@@ -75,9 +53,8 @@ fn assert_works_like_the_store<S: StateMachine + Send + 'static>(wrap: fn(Store)
     wait_until("there is a quota", || store.usage().wait().unwrap()[&0].quota.is_some());
 
     let notes = |machine: &mut dyn StateMachine| {
-        let (put, mut notes) = (Change::Put { key: b"k".to_vec(), value: b"v".to_vec() }, Vec::new());
-        machine.apply_with_notes(Slot(1), &put.encode(), &mut notes);
-        notes
+        machine.apply(Slot(1), &Change::Put { key: b"k".to_vec(), value: b"v".to_vec() }.encode());
+        machine.extension().unwrap().notes(Slot(1)).to_vec()
     };
     let own = notes(&mut Store::default());
     assert!(!own.is_empty() && notes(&mut wrap(Store::default())) == own, "the change feed rests on them");
@@ -87,15 +64,11 @@ fn assert_works_like_the_store<S: StateMachine + Send + 'static>(wrap: fn(Store)
 fn a_wrapped_store_has_redis_a_quota_and_a_change_feed() {
     assert_works_like_the_store(Box::new);
     assert_works_like_the_store(Wrapper::<true>);
-    assert_works_like_the_store(Released);
 }
 
 #[test]
 fn a_wrapper_without_the_extension_is_told_what_it_lacks() {
     let cluster = with_redis();
     let error = Node::start(&cluster.config(0), Wrapper::<false>(Store::default())).unwrap_err();
-    assert!(
-        matches!(error, StartError::NotTheStore) && error.to_string().contains("`extension()`"),
-        "{error}"
-    );
+    assert!(error.kind() == ErrorKind::Invalid && error.to_string().contains("`extension()`"), "{error}");
 }

@@ -1,6 +1,5 @@
 //! Commands, arguments, flags and their values. The tests of `model` and `benches` use this file, too.
 
-use std::collections::BTreeSet;
 use std::process::Command;
 
 use super::recorded;
@@ -9,16 +8,13 @@ use super::recorded;
 pub(crate) fn assert_accepted(program: &str) {
     let parse = |line: &str| Command::new(program).args(line.split(' ')).arg("--help").output().unwrap();
     assert!(!parse("--never-released").status.success(), "`--help` hides what is wrong before it");
-    let mut tried = BTreeSet::new();
-    for path in recorded::each("commands.txt") {
-        let mut refused = String::new();
-        for line in recorded::read(&path).lines().filter(|&line| tried.insert(line.to_owned())) {
-            let output = parse(line);
-            if !output.status.success() {
-                let said = String::from_utf8_lossy(&output.stderr);
-                refused += &format!("\n  {line}: {}", said.lines().next().unwrap_or_default());
-            }
+    let mut refused = String::new();
+    for line in recorded::read(&recorded::last("commands.txt")).lines() {
+        let output = parse(line);
+        if !output.status.success() {
+            let said = String::from_utf8_lossy(&output.stderr);
+            refused += &format!("\n  {line}: {}", said.lines().next().unwrap_or_default());
         }
-        assert!(refused.is_empty(), "{} has command lines that are refused now:{refused}", path.display());
     }
+    assert!(refused.is_empty(), "command lines of the last release are refused now:{refused}");
 }

@@ -7,9 +7,9 @@ use std::path::Path;
 
 use leasehold::kv::Store;
 use leasehold::state_machine::StateMachine;
-use leasehold::storage::snapshot;
-use leasehold::storage::wal::{Identity, noted_lineage};
 use leasehold::testbed::free_addresses;
+use leasehold_engine::storage::snapshot;
+use leasehold_engine::storage::wal::{Identity, noted_lineage};
 use serde_json::{Value, json};
 use spec::Slot;
 

@@ -17,15 +17,13 @@ fn every_released_environment_variable_is_read() {
     let here = Installation::of(&recorded::directory("06474b6").join("one-group"));
     let servers = "servers = [\"127.0.0.1:1\", \"127.0.0.1:2\", \"127.0.0.1:3\", \"127.0.0.1:4\"]\n";
     here.write("client.toml", &(servers.to_owned() + &recorded::read(&here.path("shared.toml"))));
-    for prefix in ["LEASEHOLD", "CLUSTER"] {
-        let [servers, config, key] = ["SERVERS", "CONFIG", "KEY"].map(|name| format!("{prefix}_{name}"));
-        for line in CLIENTS {
-            assert_read(&here, line, &[(&servers, "unusable")]);
-            assert_read(&here, line, &[(&config, "unusable")]);
-            assert_read(&here, line, &[(&config, "client.toml"), (&key, "unusable")]);
-        }
-        assert_read(&here, "bench", &[(&servers, "unusable")]);
+    let [servers, config, key] = ["LEASEHOLD_SERVERS", "LEASEHOLD_CONFIG", "LEASEHOLD_KEY"];
+    for line in CLIENTS {
+        assert_read(&here, line, &[(servers, "unusable")]);
+        assert_read(&here, line, &[(config, "unusable")]);
+        assert_read(&here, line, &[(config, "client.toml"), (key, "unusable")]);
     }
+    assert_read(&here, "bench", &[(servers, "unusable")]);
     here.write("unusable", "a file, and no directory");
     let output = here.command("bench --servers 1").env("LEASEHOLD_BENCH_DATA", "unusable").output().unwrap();
     assert!(

@@ -48,7 +48,7 @@ impl Facts {
         }
     }
 
-    /// Asserts that all is among them that any release had. With `RECORD_RELEASE` set, also writes them as that release's.
+    /// Asserts that all is among them that the last release had. With `RECORD_RELEASE` set, also writes them as that release's.
     pub(crate) fn assert_kept(&self, file: &str) {
         self.assert_kept_where(file, |_| true);
     }
@@ -60,16 +60,10 @@ impl Facts {
             let mut record = File::create_new(path).expect("a record is written once");
             self.0.iter().for_each(|(name, kind)| writeln!(record, "{name}\t{kind}").unwrap());
         }
-        for path in recorded::each(file) {
-            let text = recorded::read(&path);
-            let lost: Vec<_> = text.lines().filter(|line| applies(line) && !self.has(line)).collect();
-            assert!(
-                lost.is_empty(),
-                "gone, or of another type, since {}:\n{}",
-                path.display(),
-                lost.join("\n")
-            );
-        }
+        let path = recorded::last(file);
+        let text = recorded::read(&path);
+        let lost: Vec<_> = text.lines().filter(|line| applies(line) && !self.has(line)).collect();
+        assert!(lost.is_empty(), "gone, or of another type, since {}:\n{}", path.display(), lost.join("\n"));
     }
 
     fn has(&self, line: &str) -> bool {

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use leasehold::testbed::free_addresses;
-use leasehold::{Node, NodeConfig, Reason, Store};
+use leasehold::{Error, ErrorKind, Node, NodeConfig, Store};
 
 use super::installation::Installation;
 use super::recorded;
@@ -16,11 +16,11 @@ fn refusals(recorded: &Path) -> [bool; 3] {
     let errors = [
         Node::start(&config, Store::default()).err(),
         Node::start(&config, Tally::default()).err(),
-        Node::start_merged(&config.into(), Tally::default(), |_| {}).err(),
+        Node::start_merged(&config, Tally::default(), |_| {}).err(),
     ];
-    errors.map(|error| {
-        matches!(error.and_then(|it| it.reason()), Some(Reason::OtherMachine(_) | Reason::NotMerged))
-    })
+    let is_for_kind =
+        |error: Error| error.kind() == ErrorKind::Invalid && error.to_string().contains("program");
+    errors.map(|error| error.is_some_and(is_for_kind))
 }
 
 #[test]

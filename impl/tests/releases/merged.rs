@@ -6,12 +6,12 @@ use std::fs;
 use std::path::Path;
 
 use leasehold::merged::Layer;
-use leasehold::server::SnapshotPolicy;
 use leasehold::state_machine::NotASnapshot;
-use leasehold::storage::snapshot;
-use leasehold::storage::wal::Identity;
 use leasehold::testbed::free_addresses;
 use leasehold::{Node, NodeConfig, StateMachine};
+use leasehold_engine::server::SnapshotPolicy;
+use leasehold_engine::storage::snapshot;
+use leasehold_engine::storage::wal::Identity;
 use spec::{LocalTime, ServerId, Slot};
 
 use super::installation::Installation;
@@ -65,7 +65,7 @@ fn start(here: &Installation, snapshot_slots: u64) -> Node {
     if !config.data.exists() {
         leasehold::data::init(&config).unwrap();
     }
-    Node::start_merged(&config.into(), Journal::default(), |_| {}).unwrap()
+    Node::start_merged(&config, Journal::default(), |_| {}).unwrap()
 }
 
 fn record(to: &Path) {

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use leasehold::state_machine::NotASnapshot;
 use leasehold::testbed::free_addresses;
-use leasehold::{Node, NodeConfig, Reason, StateMachine, Store, backup, data};
+use leasehold::{Node, NodeConfig, StateMachine, Store, backup, data};
 use spec::Slot;
 
 use super::installation::Installation;
@@ -57,7 +57,7 @@ fn start(config: &NodeConfig, version: u32) -> Node {
     let journal = Journal { updates: Vec::new(), version };
     match config.groups {
         1 => Node::start(config, journal).unwrap(),
-        _ => Node::start_merged(&config.clone().into(), journal, |_| {}).unwrap(),
+        _ => Node::start_merged(&config, journal, |_| {}).unwrap(),
     }
 }
 
@@ -113,11 +113,7 @@ fn a_released_file_machine_is_believed_over_the_content_of_its_directory() {
     for path in recorded::since("f578dc5", "own-machine") {
         for (other, kind) in [("own-machine-merged", "merged groups"), ("one-group", "the key-value store")] {
             let here = Installation::of(&path);
-            let refusal =
-                |started: Result<Node, leasehold::node::StartError>| match started.unwrap_err().reason() {
-                    Some(Reason::OtherMachine(text)) => text,
-                    other => panic!("{other:?}"),
-                };
+            let refusal = |started: Result<Node, leasehold::Error>| started.unwrap_err().to_string();
             assert!(refusal(Node::start(&config(&here, 1), Store::default())).contains("own state machine"));
             fs::copy(path.with_file_name(other).join("0/machine"), here.path("0/machine")).unwrap();
             let journal = Journal { updates: Vec::new(), version: 2 };

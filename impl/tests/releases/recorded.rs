@@ -10,6 +10,11 @@ pub(crate) fn directory(release: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(release)
 }
 
+/// A list of the last release's commands or keys. Older releases' lists promise nothing.
+pub(crate) fn last(name: &str) -> PathBuf {
+    directory(RELEASES[RELEASES.len() - 1]).join(name)
+}
+
 /// A file or directory as each release has left it.
 pub(crate) fn each(name: &str) -> impl Iterator<Item = PathBuf> {
     since(RELEASES[0], name)

@@ -6,8 +6,8 @@ use std::path::Path;
 use std::thread::sleep;
 use std::time::Duration;
 
-use leasehold::payload::Payload;
-use leasehold::storage::wal::{Identity, Log, LogOptions};
+use leasehold_engine::payload::Payload;
+use leasehold_engine::storage::wal::{Identity, Log, LogOptions};
 use spec::{Command, Record, SessionId, Slot, Snapshot, Update};
 
 use super::installation::Installation;

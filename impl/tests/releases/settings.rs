@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::path::Path;
 
-use leasehold::config::{Configuration, NodeConfig, RedisOrder};
+use leasehold::config::{NodeConfig, RedisOrder};
 use leasehold_transport::Role;
 
 use super::recorded;
@@ -28,29 +28,14 @@ fn every_setting_of_56a154b_takes_effect() {
 fn every_setting_of_27fee3b_takes_effect() {
     let directory = recorded::directory("27fee3b");
     assert_settings_of_56a154b(&directory);
-    assert!(!Configuration::load(&directory.join("settings.toml")).unwrap().udp_offload);
+    assert!(!NodeConfig::load(&directory.join("settings.toml")).unwrap().udp_offload);
 }
 
 fn assert_settings_of_56a154b(directory: &Path) {
     assert_settings_of_e29b85a(directory);
-    let configuration = Configuration::load(&directory.join("settings.toml")).unwrap();
-    assert_eq!(configuration.redis_order, RedisOrder::Key);
-    assert_eq!(configuration.redis_sentinel_port.map(u16::from), Some(26379));
-}
-
-#[test]
-fn the_older_loader_names_each_setting_that_it_ignores() {
-    let warnings = |release| {
-        let mut test = std::process::Command::new(std::env::current_exe().unwrap());
-        test.args([&format!("every_setting_of_{release}_takes_effect"), "--nocapture"]);
-        String::from_utf8(test.output().unwrap().stderr).unwrap()
-    };
-    let said = warnings("56a154b");
-    for key in ["redis_order", "redis_sentinel_port"] {
-        assert!(said.contains(&format!("settings.toml: `NodeConfig::load` ignores `{key}`. Use")), "{said}");
-    }
-    assert!(warnings("27fee3b").contains("ignores `udp_offload`"));
-    assert!(!warnings("e29b85a").contains("redis"));
+    let config = NodeConfig::load(&directory.join("settings.toml")).unwrap();
+    assert_eq!(config.redis_order, RedisOrder::Key);
+    assert_eq!(config.redis_sentinel_port.map(u16::from), Some(26379));
 }
 
 fn assert_settings_of_e29b85a(directory: &Path) {

@@ -7,13 +7,12 @@ use std::fs;
 use std::net::{SocketAddr, UdpSocket};
 use std::path::{Path, PathBuf};
 
-use leasehold::node::StartError;
-use leasehold::server::Stopped;
 use leasehold::state_machine::NotASnapshot;
-use leasehold::storage::snapshot;
-use leasehold::storage::wal::Identity;
 use leasehold::testbed::free_addresses;
-use leasehold::{Node, NodeConfig, Reason, StateMachine, data};
+use leasehold::{Error, Node, NodeConfig, StateMachine, data};
+use leasehold_engine::reason::Reason;
+use leasehold_engine::storage::snapshot;
+use leasehold_engine::storage::wal::Identity;
 use serde::{Deserialize, Serialize};
 use spec::{ServerId, SessionId, Slot};
 
@@ -99,14 +98,14 @@ fn config(here: &Installation, server: u8, addresses: &[SocketAddr], groups: u16
 }
 
 /// Several groups are merged.
-fn start(config: NodeConfig, journal: Journal) -> Result<Node, StartError> {
+fn start(config: NodeConfig, journal: Journal) -> Result<Node, Error> {
     match config.groups {
         1 => Node::start(&config, journal),
-        _ => Node::start_merged(&config.into(), journal, |_| {}),
+        _ => Node::start_merged(&config, journal, |_| {}),
     }
 }
 
-fn start_alone(here: &Installation, groups: u16, journal: Journal) -> Result<Node, StartError> {
+fn start_alone(here: &Installation, groups: u16, journal: Journal) -> Result<Node, Error> {
     start(config(here, 0, &free_addresses(1).unwrap(), groups), journal)
 }
 
@@ -139,9 +138,9 @@ fn a_released_file_trust_admits_its_database_and_refuses_one_of_another_origin()
             let reason = match start_alone(&here, groups, other) {
                 Ok(node) => {
                     wait_until("the server stops", || node.is_finished());
-                    node.stop().err().as_ref().and_then(Stopped::reason)
+                    node.stop().unwrap_err().downcast_ref::<Reason>().cloned()
                 }
-                Err(error) => error.reason(),
+                Err(error) => error.downcast_ref::<Reason>().cloned(),
             };
             assert_matches!(reason, Some(Reason::OtherOrigin), "{name}: {reason:?}");
         }

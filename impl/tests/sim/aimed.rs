@@ -2,9 +2,9 @@
 
 use leasehold::sim::{Fault, Findings, Plan};
 use leasehold_engine::clock::millis;
-use leasehold_testkit::internal::with_bad_clocks;
-use leasehold_testkit::internal::workloads::ledger;
-use leasehold_testkit::internal::world::Faults;
+use leasehold_testkit::sim::with_bad_clocks;
+use leasehold_testkit::sim::workloads::ledger;
+use leasehold_testkit::sim::world::Faults;
 
 /// Far more runs than any aim needs.
 const RUNS_MAX: u64 = 50;

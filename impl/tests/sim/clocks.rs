@@ -7,8 +7,8 @@ use leasehold_engine::members::Contacts;
 use leasehold_engine::server::AGREE_FOR;
 use leasehold_engine::status::Health;
 use leasehold_node::node::GROUP;
-use leasehold_testkit::internal::hardware::computer::STAND_STILL_PPM;
-use leasehold_testkit::internal::world::World;
+use leasehold_testkit::sim::hardware::computer::STAND_STILL_PPM;
+use leasehold_testkit::sim::world::World;
 use spec::{ServerId, Span};
 
 use super::scripted::{calm, calmed, ledger_world, run_until};

@@ -2,18 +2,18 @@
 
 use std::assert_matches;
 use std::cell::Cell;
-use std::fmt::Debug;
 use std::rc::Rc;
 use std::time::Duration;
 
+use leasehold::Error;
 use leasehold::sim::Plan;
 use leasehold_engine::clock::millis;
-use leasehold_store::client::feed::{self, FeedError, Start, Watcher};
+use leasehold_store::client::feed::{self, Start, Watcher};
 use leasehold_store::kv::router::{Groups, Router};
 use leasehold_store::kv::{Action, Change, Question, Reply, Step, partition_of};
-use leasehold_testkit::internal::workloads::store::scripted::Scripted;
-use leasehold_testkit::internal::world::World;
-use leasehold_testkit::internal::world::workload::Chore;
+use leasehold_testkit::sim::workloads::store::scripted::Scripted;
+use leasehold_testkit::sim::world::World;
+use leasehold_testkit::sim::world::workload::Chore;
 use spec::ServerId;
 use spec::shard::{GroupId, Move};
 
@@ -86,7 +86,7 @@ fn busy(seed: u64) -> World {
 }
 
 /// Writes and reads every key of the groups that work, and counts those that a transaction has to keep locked.
-async fn use_keys(router: Router<impl Groups<Error: Debug>>, dead: GroupId, blocked: Rc<Cell<u32>>) {
+async fn use_keys(router: Router<impl Groups>, dead: GroupId, blocked: Rc<Cell<u32>>) {
     for group in (0..3).filter(|&group| group != dead) {
         for nth in (0..=PAYERS).rev() {
             if nth < PAYERS && router.awaited_group(vec![key(group, nth)]).await.unwrap() == Some(dead) {
@@ -110,7 +110,7 @@ fn lose(dead: GroupId, is_during_freeze: bool, seed: u64) -> u32 {
     world.workload_as_mut::<Scripted>().start_client(async |client| {
         let every = Some(Duration::from_millis(100));
         let Ok(mut watcher) = Watcher::begin(&client, b"", Start::Now, every).await else { return };
-        while watcher.advance(&mut |_| Ok::<_, FeedError>(())).await.is_ok() {}
+        while watcher.advance(&mut |_| Ok::<_, Error>(())).await.is_ok() {}
     });
     world.workload_as_mut::<Scripted>().start_client(async |client| {
         while feed::export(&client, b"", Vec::new()).await.is_ok() {

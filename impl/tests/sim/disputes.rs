@@ -1,10 +1,10 @@
 //! The course of a dispute, for the simulations `machines` and `merged`.
 
-use leasehold::server::Server;
 use leasehold::sim::{Fault, Findings, Plan};
 use leasehold_engine::clock::millis;
-use leasehold_testkit::internal::workloads::machine::mistake::Mistake;
-use leasehold_testkit::internal::world::World;
+use leasehold_engine::server::Server;
+use leasehold_testkit::sim::workloads::machine::mistake::Mistake;
+use leasehold_testkit::sim::world::World;
 
 use super::scripted::calmed;
 

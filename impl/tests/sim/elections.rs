@@ -7,12 +7,11 @@ use leasehold_engine::handlers::Replica;
 use leasehold_engine::rng::Rng;
 use leasehold_node::config::LEASE_MS_DEFAULT;
 use leasehold_node::node::GROUP;
-use leasehold_testkit::internal::hardware::links::Links;
-use leasehold_testkit::internal::hardware::machine::NEVER;
-use leasehold_testkit::internal::workloads::ledger;
-use leasehold_testkit::internal::world::World;
-use leasehold_testkit::internal::world::workload::Pace;
-use leasehold_testkit::internal::world::{Faults, REST_WITHIN};
+use leasehold_testkit::sim::hardware::links::Links;
+use leasehold_testkit::sim::hardware::machine::NEVER;
+use leasehold_testkit::sim::workloads::ledger;
+use leasehold_testkit::sim::world::workload::Pace;
+use leasehold_testkit::sim::world::{Faults, REST_WITHIN, World};
 use spec::{Role, Span};
 
 /// A part of a promise holds one such value, and takes three datagrams.

@@ -7,10 +7,10 @@ use leasehold::sim::{Fault, Plan};
 use leasehold_engine::clock::millis;
 use leasehold_engine::rng::Rng;
 use leasehold_node::config::LEASE_MS_DEFAULT;
-use leasehold_testkit::internal::with_bad_clocks;
-use leasehold_testkit::internal::workloads::machine::traffic::Traffic;
-use leasehold_testkit::internal::workloads::merged::Merged;
-use leasehold_testkit::internal::world::{Faults, World};
+use leasehold_testkit::sim::with_bad_clocks;
+use leasehold_testkit::sim::workloads::machine::traffic::Traffic;
+use leasehold_testkit::sim::workloads::merged::Merged;
+use leasehold_testkit::sim::world::{Faults, World};
 
 use super::{disputes, machines, seeds};
 

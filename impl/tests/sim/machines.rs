@@ -5,10 +5,9 @@ use std::rc::Rc;
 
 use leasehold::sim::{Cause, Simulation};
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
-use leasehold_testkit::internal::harsh;
-use leasehold_testkit::internal::workloads::machine::subject::Subject;
-use leasehold_testkit::internal::workloads::machine::traffic::Traffic;
-use leasehold_testkit::internal::world::Faults;
+use leasehold_testkit::sim::workloads::machine::subject::Subject;
+use leasehold_testkit::sim::workloads::machine::traffic::Traffic;
+use leasehold_testkit::sim::world::Faults;
 use spec::Slot;
 
 use super::{disputes, seeds};
@@ -103,7 +102,7 @@ fn pass(groups: u16, seeds: std::ops::Range<u64>) {
                 ..Sum::default()
             }),
         };
-        harsh(simulation).groups(groups).seeds(seed..seed + 1).run().map_err(|failure| failure.to_string())
+        simulation.harsh().groups(groups).seeds(seed..seed + 1).run().map_err(|failure| failure.to_string())
     });
     seeds::assert_nearly_all(&findings, |it| it.acknowledged > 0 && it.reads > 0);
 }

@@ -5,11 +5,10 @@ use std::time::Duration;
 
 use leasehold::sim::{Fault, Findings, Plan, Simulation};
 use leasehold_engine::clock::millis;
-use leasehold_testkit::internal::harsh;
-use leasehold_testkit::internal::workloads::ledger::{self, Ledger};
-use leasehold_testkit::internal::workloads::machine::subject::Subject;
-use leasehold_testkit::internal::workloads::merged::Merged;
-use leasehold_testkit::internal::world::Faults;
+use leasehold_testkit::sim::workloads::ledger::{self, Ledger};
+use leasehold_testkit::sim::workloads::machine::subject::Subject;
+use leasehold_testkit::sim::workloads::merged::Merged;
+use leasehold_testkit::sim::world::Faults;
 
 use super::scripted::{calm, calmed, run_until};
 use super::{disputes, machines, seeds};
@@ -32,7 +31,7 @@ fn run(seed: u64) -> Result<Findings, String> {
         let harsh = [Fault::RateBeyond, Fault::StandStill, Fault::Jump, Fault::BusyDeath];
         simulation = simulation.faults(Fault::ALL.into_iter().filter(|it| !harsh.contains(it)));
     }
-    harsh(simulation).run().map_err(|failure| failure.to_string())
+    simulation.harsh().run().map_err(|failure| failure.to_string())
 }
 
 #[needs::long]

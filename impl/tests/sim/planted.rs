@@ -4,11 +4,11 @@ use std::rc::Rc;
 
 use leasehold::sim::Plan;
 use leasehold_engine::clock::millis;
-use leasehold_testkit::internal::checks::leases;
-use leasehold_testkit::internal::workloads::ledger::{self, Ledger};
-use leasehold_testkit::internal::workloads::machine::subject::Subject;
-use leasehold_testkit::internal::workloads::merged::Merged;
-use leasehold_testkit::internal::world::{Faults, World};
+use leasehold_testkit::sim::checks::leases;
+use leasehold_testkit::sim::workloads::ledger::{self, Ledger};
+use leasehold_testkit::sim::workloads::machine::subject::Subject;
+use leasehold_testkit::sim::workloads::merged::Merged;
+use leasehold_testkit::sim::world::{Faults, World};
 use spec::{Command, Record, Span};
 
 use super::scripted::{calm, calmed};

@@ -2,13 +2,13 @@
 
 use leasehold::sim::{Fault, Plan};
 use leasehold_engine::clock::{NANOS_PER_MILLI, millis};
-use leasehold_testkit::internal::checks::probe::{self, Probe};
-use leasehold_testkit::internal::hardware::space::AMPLE_BYTES;
-use leasehold_testkit::internal::workloads::machine::traffic::Traffic;
-use leasehold_testkit::internal::workloads::requests::Requests;
-use leasehold_testkit::internal::world::World;
-use leasehold_testkit::internal::world::lasting::Lasting;
-use leasehold_testkit::internal::world::workload::Pace;
+use leasehold_testkit::sim::checks::probe::{self, Probe};
+use leasehold_testkit::sim::hardware::space::AMPLE_BYTES;
+use leasehold_testkit::sim::workloads::machine::traffic::Traffic;
+use leasehold_testkit::sim::workloads::requests::Requests;
+use leasehold_testkit::sim::world::World;
+use leasehold_testkit::sim::world::lasting::Lasting;
+use leasehold_testkit::sim::world::workload::Pace;
 use spec::Span;
 
 use super::lasting::{DELAY, come_to_rest, follower, last, loaded};

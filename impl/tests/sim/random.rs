@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use leasehold::sim::{Findings, Plan, Simulation};
 use leasehold_engine::clock::millis;
-use leasehold_testkit::internal::Circumstances;
-use leasehold_testkit::internal::workloads::ledger::{self, Ledger};
-use leasehold_testkit::internal::workloads::store;
-use leasehold_testkit::internal::world::Faults;
+use leasehold_testkit::sim::Circumstances;
+use leasehold_testkit::sim::workloads::ledger::{self, Ledger};
+use leasehold_testkit::sim::workloads::store;
+use leasehold_testkit::sim::world::Faults;
 
 use super::seeds;
 

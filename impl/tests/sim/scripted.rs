@@ -10,10 +10,10 @@ use leasehold_engine::server::GroupError;
 use leasehold_engine::trace::Memory;
 use leasehold_node::node::GROUP;
 use leasehold_store::kv::Store;
-use leasehold_testkit::internal::hardware::machine::{Machine, Order};
-use leasehold_testkit::internal::workloads::ledger;
-use leasehold_testkit::internal::world::workload::Pace;
-use leasehold_testkit::internal::world::{Faults, REST_WITHIN, World};
+use leasehold_testkit::sim::hardware::machine::{Machine, Order};
+use leasehold_testkit::sim::workloads::ledger;
+use leasehold_testkit::sim::world::workload::Pace;
+use leasehold_testkit::sim::world::{Faults, REST_WITHIN, World};
 use spec::{Record, ServerId, Slot, Snapshot, Span, View};
 
 pub(crate) fn ledger_world(plan: &Plan) -> World {
@@ -366,7 +366,7 @@ fn datagrams_that_come_again_minutes_late_change_nothing() {
 /// A short run with frequent faults of every kind.
 fn eventful(faults: Faults) -> World {
     let plan = Plan {
-        strikes: leasehold_testkit::internal::with_bad_clocks(),
+        strikes: leasehold_testkit::sim::with_bad_clocks(),
         fault_every: millis(150),
         loss_percent: 5,
         duplicate_percent: 5,

@@ -10,7 +10,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 use std::thread;
 
-use leasehold_testkit::internal::checks::replay::take_input_kinds;
+use leasehold_testkit::sim::checks::replay::take_input_kinds;
 
 /// So many runs also meet the rarer faults.
 pub(super) const MANY: usize = 100;

@@ -5,10 +5,10 @@ use leasehold_engine::clock::millis;
 use leasehold_engine::rng::Rng;
 use leasehold_node::config::NodeConfig;
 use leasehold_node::node::GROUP;
-use leasehold_testkit::internal::checks::replay;
-use leasehold_testkit::internal::hardware::machine::{Machine, NEVER};
-use leasehold_testkit::internal::hardware::routers::one_of;
-use leasehold_testkit::internal::world::World;
+use leasehold_testkit::sim::checks::replay;
+use leasehold_testkit::sim::hardware::machine::{Machine, NEVER};
+use leasehold_testkit::sim::hardware::routers::one_of;
+use leasehold_testkit::sim::world::World;
 use spec::{Config, Role, Span, View};
 
 use super::scripted::{calm, calmed, ledger_world};

@@ -2,11 +2,11 @@
 
 use leasehold_engine::clock::millis;
 use leasehold_node::node::GROUP;
-use leasehold_testkit::internal::hardware::machine::Machine;
-use leasehold_testkit::internal::hardware::state_cost::StateCost;
-use leasehold_testkit::internal::workloads::ledger;
-use leasehold_testkit::internal::world::Faults;
-use leasehold_testkit::internal::world::workload::Pace;
+use leasehold_testkit::sim::hardware::machine::Machine;
+use leasehold_testkit::sim::hardware::state_cost::StateCost;
+use leasehold_testkit::sim::workloads::ledger;
+use leasehold_testkit::sim::world::Faults;
+use leasehold_testkit::sim::world::workload::Pace;
 use spec::{Durable, Record, Slot, Span};
 
 use super::scripted::{calm, calmed, ledger_world, run_until};

@@ -4,9 +4,9 @@ use leasehold::sim::{Fault, Plan};
 use leasehold_engine::clock::millis;
 use leasehold_engine::handlers::Replica;
 use leasehold_node::config::LEASE_MS_DEFAULT;
-use leasehold_testkit::internal::hardware::machine::Order;
-use leasehold_testkit::internal::workloads::ledger;
-use leasehold_testkit::internal::world::{Faults, World};
+use leasehold_testkit::sim::hardware::machine::Order;
+use leasehold_testkit::sim::workloads::ledger;
+use leasehold_testkit::sim::world::{Faults, World};
 use spec::Role;
 
 use super::elections::replica;

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use leasehold_engine::clock::millis;
 use leasehold_engine::trace::deeds::Deeds;
+use leasehold_engine::trace::facts::HANDLERS;
 use leasehold_engine::trace::files::{FRAME_HEADER_BYTES, Frames, preamble, seal};
 use leasehold_engine::trace::judge::Judge;
 use leasehold_engine::trace::replay::{Disk, ServerRun};
@@ -237,4 +238,38 @@ fn a_file_whose_end_was_never_written_is_read_up_to_there_and_one_that_was_chang
     let read = |file: &[u8]| Verifier::default().read(&name, file).unwrap_err().to_string();
     assert!(read(&changed).contains("damaged at offset"));
     assert!(read(b"something else").contains("not a server trace"));
+}
+
+/// The file as handlers of another revision would have written it, with inputs that this release cannot read.
+fn of_other_handlers((name, file): &(String, Vec<u8>)) -> (String, Vec<u8>) {
+    let (mut frames, mut other) = (Frames::new(file).unwrap(), preamble().to_vec());
+    let mut head = frames.next_body().unwrap().unwrap();
+    let mut frame = vec![0; FRAME_HEADER_BYTES];
+    shorten::write(&frames.entry::<(Origin, u64)>(&mut head).unwrap().unwrap(), &mut frame);
+    shorten::write(&Entry::Handlers(HANDLERS + 1), &mut frame);
+    loop {
+        seal(&mut frame);
+        other.append(&mut frame);
+        let Some(body) = frames.next_body().unwrap() else { return (name.clone(), other) };
+        let has_facts = matches!(frames.entry(&mut &body[..]).unwrap(), Some(Entry::Fact(_)));
+        frame = [&[0; FRAME_HEADER_BYTES][..], if has_facts { body } else { b"\xff unknown" }].concat();
+    }
+}
+
+#[test]
+fn traces_of_other_handlers_are_judged_by_their_chosen_values_and_leases() {
+    let files = traces_of_handover(16 << 10).0.concat();
+    let others: Vec<_> = files.iter().map(of_other_handlers).collect();
+    let (replayed, judged) = (verdict(&files), verdict(&others));
+    assert!(judged.violations.is_empty() && judged.slots > 0 && judged.leases > 1, "{judged:?}");
+    assert_eq!((judged.slots, judged.leases), (replayed.slots, replayed.leases));
+    assert_eq!((judged.inputs, judged.not_replayed, replayed.not_replayed), (0, files.len(), 0));
+
+    // During an upgrade, some servers' traces are replayed and others are not.
+    let [own, foreign] = [1, 2].map(|seed| traces(seed, SHORT_MS));
+    let beside = |files: &[(String, Vec<u8>)]| {
+        verdict(&own[0].iter().cloned().chain(files.iter().map(of_other_handlers)).collect::<Vec<_>>())
+    };
+    assert_eq!(beside(&own[1]).violations, []);
+    assert!(beside(&foreign[1]).violations[0].happened.contains("another one chosen"));
 }

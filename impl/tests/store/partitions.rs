@@ -6,7 +6,8 @@ use std::process::Command;
 use crate::support::{Cluster, Ran, Run, connect, joined, leasehold, stdout_of, wait_until};
 use leasehold::config::NodeConfig;
 use leasehold::kv::{Action, Change, Condition, Guard, Outcome, Question, Reply, Step, Store, partition_of};
-use leasehold::node::{Node, NodeError};
+use leasehold::node::Node;
+use leasehold_engine::host::NodeError;
 
 const GROUPS: u16 = 5;
 const KEYS: usize = 40;
@@ -190,7 +191,7 @@ fn a_removed_group_stays_stopped_and_a_client_that_knew_it_finds_its_keys() {
     (0..2).for_each(|server| cluster.kill(server));
     let cluster = cluster.launched();
     for node in (0..3).map(|server| cluster.node(server)) {
-        wait_until("it knows", || node.group(1).read("").wait() == Err(NodeError::Removed));
+        wait_until("it knows", || node.group(1).read("").wait() == Err(NodeError::Removed.into()));
     }
     (0..KEYS).for_each(|index| assert_eq!(store.get(key(index)).wait().unwrap(), Some(key(index).into())));
     assert_eq!(succeed(&cluster, &["kv", "export"]).lines().count(), KEYS);

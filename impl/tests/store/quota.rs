@@ -4,7 +4,7 @@ use std::assert_matches;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
 
-use leasehold::client::ClientError;
+use leasehold::ErrorKind;
 use leasehold::spec::shard::Move;
 use leasehold::testbed::free_addresses;
 
@@ -34,7 +34,7 @@ fn beyond_the_quota_every_port_refuses_growth_by_name_and_serves_reads_and_delet
     assert!(cluster.run("quota --set 1kB").is_success());
     store.put("a", "v".repeat(900)).wait().unwrap();
 
-    assert_matches!(store.put("b", "v").wait(), Err(ClientError::OverQuota));
+    assert_matches!(store.put("b", "v").wait(), Err(ref error) if error.kind() == ErrorKind::OverQuota);
     let refused = cluster.run("kv put b v");
     assert_eq!(refused.code, 1);
     assert!(refused.stderr.contains("quota is exceeded"), "{refused:?}");
@@ -75,7 +75,7 @@ fn under_a_memory_cap_a_client_that_never_stops_is_refused_and_no_server_dies() 
     let quota = wait_for("there is a quota", || store.usage().wait().unwrap()[&0].quota);
     assert_eq!(quota, 16 << 20);
     let refused = (0..200).find_map(|key| store.put(key.to_string(), vec![0; 200_000]).wait().err());
-    assert_matches!(refused, Some(ClientError::OverQuota));
+    assert_eq!(refused.map(|error| error.kind()), Some(ErrorKind::OverQuota));
     assert!(store.delete("0").wait().unwrap());
     store.put("last", "v").wait().unwrap();
     cluster.await_equal();

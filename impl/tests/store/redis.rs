@@ -19,8 +19,8 @@ use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
 use crate::support::{Cluster, SetOnDrop, TIMEOUT, wait_for, wait_until};
-use leasehold::rng::Rng;
 use leasehold::testbed::free_addresses;
+use leasehold_engine::rng::Rng;
 use stateright::semantics::register::{Register, RegisterOp, RegisterRet};
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 

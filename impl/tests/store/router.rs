@@ -5,6 +5,8 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Waker};
 use std::time::Duration;
 
+use leasehold::state_machine::Extension;
+use leasehold::{Error, ErrorKind};
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_store::kv::router::*;
 use leasehold_store::kv::{Action, Prepare, Question, Reply, Step, Store};
@@ -13,12 +15,6 @@ use spec::Slot;
 use spec::shard::{GroupId, Move};
 
 const GROUPS: u16 = 3;
-
-#[derive(Clone, Copy, Debug, PartialEq)]
-enum Failed {
-    Late,
-    Removed,
-}
 
 /// Each group's store, and its last slot.
 #[derive(Clone)]
@@ -35,26 +31,27 @@ impl Stores {
         &self,
         group: GroupId,
         call: impl FnOnce(&mut (Store, Slot)) -> T,
-    ) -> Pending<T, Failed> {
+    ) -> Pending<T> {
         let mut stores = self.0.lock().unwrap();
-        let is_removed = stores[0].0.removed().iter().any(|&(other, _)| other == group);
-        let answer =
-            if is_removed { Err(Failed::Removed) } else { Ok(call(&mut stores[usize::from(group)])) };
+        let is_removed = stores[0].0.removed_groups().iter().any(|&(other, _)| other == group);
+        let answer = if is_removed {
+            Err(Error::new(ErrorKind::Removed, "removed"))
+        } else {
+            Ok(call(&mut stores[usize::from(group)]))
+        };
         Pending::begin(async move { answer })
     }
 }
 
 impl Groups for Stores {
-    type Error = Failed;
-
-    fn propose(&self, group: GroupId, change: Vec<u8>) -> Pending<(Slot, Vec<u8>), Failed> {
+    fn propose(&self, group: GroupId, change: Vec<u8>) -> Pending<(Slot, Vec<u8>)> {
         self.answer(group, |(store, slot)| {
             *slot = slot.next();
             (*slot, store.apply(*slot, &change))
         })
     }
 
-    fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>, Failed> {
+    fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>> {
         self.answer(group, |(store, _)| store.query(&question))
     }
 
@@ -64,16 +61,12 @@ impl Groups for Stores {
         Duration::from_secs(5)
     }
 
-    fn late(&self) -> Failed {
-        Failed::Late
+    fn late(&self) -> Error {
+        Error::new(ErrorKind::NoAnswer, "late")
     }
 
-    fn unexpected() -> Failed {
+    fn unexpected() -> Error {
         panic!("the store's response cannot be decoded")
-    }
-
-    fn is_removed(error: &Failed) -> bool {
-        *error == Failed::Removed
     }
 }
 
@@ -101,7 +94,7 @@ fn a_group_is_removed_only_when_it_is_empty_and_nobody_waits_for_its_decisions()
         let homes = router.partitions().await.unwrap();
         let all: Vec<_> = (0..).zip(homes).filter(|&(_, group)| group == 1).map(|(it, _)| it).collect();
         assert_eq!(router.move_partitions(&all, Move { from: 1, to: 0 }).await, Ok(true));
-        assert_eq!(router.remove(1).await, Err(Failed::Late));
+        assert_eq!(router.remove(1).await, Err(Error::new(ErrorKind::NoAnswer, "late")));
         assert_eq!(router.move_partitions(&all, Move { from: 0, to: 1 }).await, Ok(false), "it is closed");
         assert_eq!(router.ask(Question::Get { key }).await, Ok(Reply::Found("1".into())));
         assert_eq!(router.remove(1).await, Ok(true));

@@ -12,13 +12,14 @@ use std::{env, fs};
 use leasehold::client::{Client, Destination, poll_status};
 use leasehold::config::NodeConfig;
 use leasehold::kv::Store;
-use leasehold::names::Resolver;
 use leasehold::node::{Node, Notice};
 use leasehold::spec::{ServerId, ServerSet};
 use leasehold::status::Status;
-use leasehold::telemetry::Event;
-use leasehold::testbed::{LocalServers, free_addresses};
+use leasehold::testbed::free_addresses;
 use leasehold::{StateMachine, data};
+use leasehold_engine::names::Resolver;
+use leasehold_engine::telemetry::Event;
+use leasehold_testbed::testbed::LocalServers;
 use toml::Table;
 
 use super::{PROGRAM, Ran, Run, TIMEOUT, leasehold, relay, wait_for, wait_until};

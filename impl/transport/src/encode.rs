@@ -1,5 +1,7 @@
 //! Appends postcard's encoding of a value to a buffer.
 
+use std::convert::Infallible;
+
 use postcard::ser_flavors::Flavor;
 use serde::Serialize;
 
@@ -16,15 +18,17 @@ struct Appender<'a>(&'a mut Vec<u8>);
 
 impl Flavor for Appender<'_> {
     type Output = ();
+    type PushError = Infallible;
+    type FinalizeError = Infallible;
 
     #[inline]
-    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
+    fn try_push(&mut self, byte: u8) -> Result<(), Infallible> {
         self.0.push(byte);
         Ok(())
     }
 
     #[inline(always)]
-    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
+    fn try_extend(&mut self, bytes: &[u8]) -> Result<(), Infallible> {
         // A copy of a fixed length is one instruction.
         match *bytes {
             [a] => self.0.push(a),
@@ -37,7 +41,7 @@ impl Flavor for Appender<'_> {
     }
 
     #[inline]
-    fn finalize(self) -> postcard::Result<()> {
+    fn finalize(self) -> Result<(), Infallible> {
         Ok(())
     }
 }
@@ -51,7 +55,7 @@ mod tests {
         for bits in 0..64 {
             let (value, mut buffer) = ((1_u64 << bits, "x".repeat(bits), Some(7_u8)), vec![9]);
             append(&mut buffer, &value);
-            assert_eq!(buffer, postcard::to_extend(&value, vec![9]).unwrap());
+            assert_eq!(buffer, [vec![9], postcard::to_vec(&value).unwrap()].concat());
         }
     }
 }

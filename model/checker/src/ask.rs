@@ -182,7 +182,7 @@ impl Ask {
         let deadline = self.time_limit.and_then(|limit| Instant::now().checked_add(limit));
         let request = Request { deadline, ..Request::new(vec![self.scope.clone()], Variant::Correct, 1) };
         let system = request.system(0).asking(question);
-        let (outcome, _) =
+        let outcome =
             search::explore_system(Method::from(self.engine), system, (&request, 0), &Progress::new(1));
         outcome.into_answer(name).map_err(|reason| Unanswered(reason.into()))
     }

@@ -100,7 +100,7 @@ impl Connections {
     /// Ends all connections. After a failure the others are told its cause, or they would blame this process.
     pub(crate) fn close(&self) {
         let sockets = self.sockets();
-        if let Some(farewell) = self.failure.get().and_then(|error| postcard::to_allocvec(error).ok()) {
+        if let Some(farewell) = self.failure.get().and_then(|error| postcard::to_vec(error).ok()) {
             // A write to a machine that is gone may block, so each has a thread. The channel closes when the last has ended.
             let (writing, written) = mpsc::channel::<()>();
             for socket in &sockets {

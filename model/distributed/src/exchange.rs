@@ -191,7 +191,7 @@ impl<'a> Exchange<'a> {
 }
 
 fn encode(message: &impl Serialize) -> Vec<u8> {
-    postcard::to_allocvec(message).expect("every sequence has a known length")
+    postcard::to_vec(message).expect("every sequence has a known length")
 }
 
 fn decode<T: DeserializeOwned>(from: usize, bytes: &[u8]) -> Result<T, Error> {

@@ -35,7 +35,7 @@ impl Writer {
     }
 
     pub(crate) fn write(&mut self, value: &impl Serialize) -> io::Result<()> {
-        self.record(&postcard::to_allocvec(value).map_err(|error| io::Error::other(error.to_string()))?)
+        self.record(&postcard::to_vec(value).map_err(|error| io::Error::other(error.to_string()))?)
     }
 
     pub(crate) fn finish(mut self) -> io::Result<()> {

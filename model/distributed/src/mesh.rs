@@ -116,7 +116,7 @@ impl Mesh<'_> {
 
     fn hello(&self) -> Arc<[u8]> {
         let hello = Hello { process: self.me, identity: self.identity.clone() };
-        let hello = postcard::to_allocvec(&hello).expect("it is numbers and strings");
+        let hello = postcard::to_vec(&hello).expect("it is numbers and strings");
         let length = u32::try_from(hello.len()).expect("it is short");
         [MAGIC, &length.to_le_bytes(), &hello].concat().into()
     }

@@ -9,7 +9,6 @@ use model_checker::search::engine::{End, Limits};
 use model_checker::search::reduced::Options;
 use model_checker::search::reduced::shard::Summary;
 use model_checker::search::{self, Outcome, Request};
-use model_checker::system::liveness::RecoveryTimes;
 
 use crate::checkpoint::{Checkpointer, Checkpoints};
 use crate::connection::Connections;
@@ -65,8 +64,6 @@ impl Setup {
 pub struct Finished {
     /// For each scope of the request, if this process [concludes](Setup::concludes).
     pub outcomes: Vec<Outcome>,
-    /// The worst times to recover, for each outcome.
-    pub recovery_times: Vec<RecoveryTimes>,
     /// For each scope.
     pub reports: Vec<Report>,
     /// The loss of a process, which left scopes incomplete.
@@ -226,7 +223,6 @@ impl<'a> Process<'a> {
                 }
                 tell(&outcome);
                 finished.outcomes.push(outcome);
-                finished.recovery_times.push(common.system.recovery_times());
             }
             finished.reports.push(report);
         }

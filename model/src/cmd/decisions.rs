@@ -8,13 +8,13 @@ use std::sync::atomic::AtomicBool;
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use model::exit::{Exit, Failure};
-use model::internal::{Recorded, SavedRun};
 use model::proof::prove::parallel;
 use model::search::Request;
 use model::search::engine::Limits;
+use model::tell::recorded::{Recorded, SavedRun};
 use model::tell::report::grouped;
 use model::variants::Variant;
-use model_checker::internal::{DECISIONS, Decision, Mistake, SearchResult, Task};
+use model_checker::decisions::{DECISIONS, Decision, Mistake, SearchResult, Task};
 use serde_json::{Value, json};
 
 use super::print;
@@ -46,11 +46,8 @@ fn variants() -> impl Iterator<Item = (Decision, Mistake)> {
     DECISIONS.into_iter().flat_map(|decision| decision.mistakes.iter().map(move |&it| (decision, it)))
 }
 
-/// A released variant that is no mistake any more.
-const WITHDRAWN: &str = "doubted-peer-heard";
-
 fn names() -> impl Iterator<Item = PossibleValue> {
-    variants().map(|(_, it)| PossibleValue::new(it.name)).chain([PossibleValue::new(WITHDRAWN).hide(true)])
+    variants().map(|(_, it)| PossibleValue::new(it.name))
 }
 
 fn explore_with(decision: Decision, mistake: Mistake, seed: u64) -> SearchResult {
@@ -165,16 +162,6 @@ impl Verdicts {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
-    if arguments.variant.as_deref() == Some(WITHDRAWN) {
-        let instead = "a server without a lineage takes any peer's values";
-        print(&match arguments.json {
-            true => format!("{}\n", json!({"variant": WITHDRAWN, "decisions": []})),
-            false => {
-                format!("Here {instead}. That is what the handlers do now, so there is no counterexample.\n")
-            }
-        })?;
-        return Ok(Exit::Survived);
-    }
     let (place, seed) = (Place::prepare(arguments.save.as_deref())?, arguments.seed);
     if let Some((decision, mistake)) =
         variants().find(|(_, it)| Some(it.name) == arguments.variant.as_deref())

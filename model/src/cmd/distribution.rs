@@ -24,7 +24,7 @@ pub(super) use run::{search, serve};
 
 #[derive(Args)]
 #[command(next_help_heading = "Several processes and checkpoints (with the cargo feature `distributed`)")]
-#[command(group(ArgGroup::new("distributed").args(["processes", "hosts", "checkpoint"]).multiple(true).conflicts_with_all(["threads", "profile"])))]
+#[command(group(ArgGroup::new("distributed").args(["processes", "hosts", "checkpoint"]).multiple(true).conflicts_with_all(["threads"])))]
 pub(crate) struct Distribution {
     /// Search with this many processes on this machine; --workers and --max-memory apply to each
     #[arg(long, value_name = "N", conflicts_with = "hosts", value_parser = value_parser!(u16).range(1..=64))]
@@ -55,8 +55,6 @@ pub(crate) struct Distribution {
 /// What a search returns to `check`.
 pub(crate) struct Searched {
     pub(super) outcomes: Vec<Outcome>,
-    /// The worst times to recover in each scope.
-    pub(super) times: Vec<model::system::liveness::RecoveryTimes>,
     /// Further keys for the JSON object of each scope.
     pub(super) details: Vec<Map<String, Value>>,
 }

@@ -5,14 +5,15 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use model::exit::{Exit, Failure};
-use model::internal::{Explorer, Recorded, SavedRun, Source, export_recorded};
 use model::scope::Scope;
-use model::system::properties::PROPERTIES;
+use model::system::properties::{PROPERTIES, is_skipped};
+use model::tell::explore::export::export_recorded;
+use model::tell::explore::recorded::Explorer;
 use model::tell::explore::server::{Pages, World};
 use model::tell::explore::{self, DEFAULT_SCOPE, Error};
+use model::tell::recorded::{Recorded, SavedRun, Source};
 use model::tell::report::grouped;
 use model::tell::saved::Saved;
-use model_checker::internal::is_skipped;
 
 use super::skip::Skipped;
 use super::{Rules, print, program, reductions, scope_named};
@@ -72,7 +73,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     }
     eprintln!("Open a link in a browser; Ctrl-C ends the server.");
     leave_foreign_files()?;
-    pages.serve(listener).map_err(failure)?;
+    pages.serve(&listener).map_err(failure)?;
     Ok(Exit::Done)
 }
 
@@ -142,7 +143,7 @@ fn named(arguments: &Arguments) -> Result<World, Failure> {
         eprintln!(
             "Searching {} for a state that violates '{}' …",
             scope.name,
-            model::internal::called(property)
+            model::tell::violations::called(property)
         );
     }
     Ok(World::new(&scope, rules.variant(), reductions(arguments.no_reductions)))

@@ -32,7 +32,7 @@ impl Rules {
     /// The scopes that exist for the comparison with TLC stay as its module is, which has none of that.
     pub(crate) fn scope(self, scope: &Scope, no_reductions: bool) -> Scope {
         let mut scope = variants::apply(self.0, scope);
-        if no_reductions && model::tlc::SCOPES.iter().all(|shared| shared.name != scope.name) {
+        if no_reductions && model::scope::TLC_SCOPES.iter().all(|shared| shared.name != scope.name) {
             (scope.limits.timers, scope.limits.repeats, scope.limits.backoff) = (true, true, true);
         }
         scope

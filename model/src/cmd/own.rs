@@ -8,8 +8,7 @@ use std::path::Path;
 
 use model::exit::{Exit, Failure};
 use model::scope::{SHORT_CLOCKS, Scope};
-use model::system::properties::{REFINEMENT, place};
-use model_checker::internal::skip_properties;
+use model::system::properties::{REFINEMENT, place, skip_properties};
 use serde_json::{Map, Value, json};
 use toml::de::DeTable;
 

@@ -69,7 +69,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = seconds)]
     time_limit: Duration,
     /// How many obligations to try at the same time (default: the number of CPUs)
-    #[arg(long, alias = "workers", value_name = "N", value_parser = clap::value_parser!(u16).range(1..=256))]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=256))]
     threads: Option<u16>,
     /// Write every query as an .smt2 file, and a self-contained HTML report, to this directory
     #[arg(long, value_name = "DIR")]

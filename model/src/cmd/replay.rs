@@ -7,16 +7,18 @@ use std::path::PathBuf;
 
 use clap::Args;
 use model::exit::{Exit, Failure};
-use model::internal::{Recorded, SavedRun, as_started, called, refusing_rule};
 use model::system::System;
-use model::system::properties::{PROPERTIES, place};
+use model::system::properties::{PROPERTIES, is_skipped, place};
 use model::tell::act::Act;
 use model::tell::difference::{self, Change};
+use model::tell::explore::server::refusing_rule;
+use model::tell::notation::as_started;
+use model::tell::recorded::{Recorded, SavedRun};
 use model::tell::replay::{Replay, replay, violated};
 use model::tell::saved::{EVERY_PROPERTY, Saved};
+use model::tell::violations::called;
 use model::tell::{diagram, itf, notation, report, why, words};
 use model::variants::Variant;
-use model_checker::internal::is_skipped;
 use serde_json::{Value, json};
 
 use super::{print, variant_described};

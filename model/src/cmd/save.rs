@@ -6,7 +6,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use model::exit::{Exit, Failure};
-use model::internal::Recorded;
+use model::tell::recorded::Recorded;
 use model::tell::saved::{Error, Saved};
 use serde_json::{Value, json};
 

@@ -7,10 +7,8 @@ use std::path::Path;
 use model::exit::{Exit, Failure};
 
 const FILE_BYTES_MAX: u64 = 1 << 20;
-/// Editors on Windows begin a file with it.
-const BYTE_ORDER_MARK: char = '\u{feff}';
 
-/// The text of a file in UTF-8. Another encoding is refused by name.
+/// The text of a file in UTF-8, or in UTF-16 with a byte order mark.
 pub(super) fn read_text(path: &Path) -> Result<String, Failure> {
     let name = path.display();
     let mut bytes = Vec::new();
@@ -24,15 +22,15 @@ pub(super) fn read_text(path: &Path) -> Result<String, Failure> {
             format!("{name} is longer than the limit of {limit} MiB. Is it the right file?"),
         ));
     }
-    let refuse = |cause: &str| Failure::new(Exit::Usage, format!("{name}: {cause}: save it as UTF-8"));
-    if let [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] | [0, 1..=0x7F, ..] | [1..=0x7F, 0, ..] = bytes[..] {
-        return Err(refuse("the file is in UTF-16"));
+    match encoding_rs::UTF_8.decode(&bytes) {
+        (text, _, false) => Ok(text.into()),
+        (text, ..) => {
+            let line =
+                text.lines().take_while(|line| !line.contains(char::REPLACEMENT_CHARACTER)).count() + 1;
+            let reason = "is damaged, or in an encoding such as Latin-1: save it as UTF-8";
+            Err(Failure::new(Exit::Usage, format!("{name}: line {line} {reason}")))
+        }
     }
-    let text = str::from_utf8(&bytes).map_err(|error| {
-        let line = bytes[..error.valid_up_to()].split(|&byte| byte == b'\n').count();
-        refuse(&format!("line {line} is in another encoding, such as Latin-1"))
-    })?;
-    Ok(text.trim_start_matches(BYTE_ORDER_MARK).into())
 }
 
 /// The parser's message, and the first character in its line that is not ASCII: a no-break space or a typographic quotation mark
@@ -48,7 +46,7 @@ pub(super) fn explain(error: &toml::de::Error, text: &str) -> String {
     let name = match letter {
         '\u{a0}' | '\u{2007}' | '\u{202f}' => "a no-break space",
         '\u{2018}'..='\u{201f}' => "a typographic quotation mark",
-        BYTE_ORDER_MARK => "a byte order mark",
+        '\u{feff}' => "a byte order mark",
         _ => "a character that is not ASCII",
     };
     format!("{error}column {column} has {name} (U+{:04X}): type the line again", u32::from(letter))

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 
 use clap::Args;
 use model::exit::{Exit, Failure};
-use model::internal::{stops, tour_page, world_of};
 use model::tell::explore::server::World;
+use model::tell::explore::tour::{stops, tour_page, world_of};
 use model::tell::notation::set_up_slots;
 use model::tell::report::sentence;
 use model::tell::tour::Stop;

@@ -1,7 +1,7 @@
 //! A violation that a sampler or a small model has found. A check may yet find a better one, so it is saved only once it is reported.
 
 use model::exit::Exit;
-use model::internal::SavedRun;
+use model::tell::recorded::SavedRun;
 use model::tell::report::again;
 
 use super::program;

@@ -4,9 +4,9 @@
 use std::time::{Duration, Instant};
 
 use model::exit::Exit;
+use model::step::calls::{Call, running_calls};
 use model::system::Action;
 use model::tell::words;
-use model_checker::internal::{Call, running_calls};
 
 /// A call takes microseconds. Looks are counted, and not time, so that a process which was paused is not blamed.
 const LOOKS: usize = 20;

@@ -7,7 +7,7 @@ mod lasso;
 
 use std::fmt::Write;
 
-use model_checker::internal::Place;
+use model_checker::decisions::Place;
 use serde::Serialize;
 use spec::{ServerId, ServerSet};
 

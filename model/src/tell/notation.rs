@@ -1,11 +1,10 @@
 //! Explains what a reader needs to follow a run: how the scope begins, and the notation of its messages.
 
-use model_checker::internal::is_skipped;
+use crate::system::properties::{PROPERTIES, is_skipped};
 use spec::{ServerId, Span, View};
 
 use crate::scope::Scope;
 use crate::system::System;
-use crate::system::properties::PROPERTIES;
 use crate::tell::violations;
 use crate::tell::words::new_members;
 
@@ -50,7 +49,7 @@ fn used(notes: &[(&str, &str)], text: &str) -> Vec<String> {
 
 /// A system's scope as its runs start. Wrong handlers may have prevented the election that comes before them, and a variant may have
 /// other terms.
-pub(crate) fn as_started(system: &System) -> Scope {
+pub fn as_started(system: &System) -> Scope {
     let first = system.initial_state().nodes[0];
     let (mut scope, config) = (system.scope.clone(), first.replica.config());
     scope.begun = first.elections > 0;

@@ -5,7 +5,7 @@ use crate::system::refinement::{self, Guard, Outside, Refused};
 /// The mistake, as a predicate whose subject is a server; `None` if nobody has put it into words.
 pub fn mistake(refused: Refused) -> Option<&'static str> {
     match refused {
-        model_checker::internal::DISJOINT_QUORUMS => {
+        crate::system::refinement::DISJOINT_QUORUMS => {
             Some("is elected among members whose quorums do not intersect")
         }
         Refused::Guard(Guard(action, guard)) => {

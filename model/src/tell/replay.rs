@@ -3,8 +3,6 @@
 
 use std::fmt;
 
-use model_checker::internal::harm_ahead;
-
 use crate::state::State;
 use crate::system::properties::{PROPERTIES, RECOVERABILITY, place};
 use crate::system::{Action, System};
@@ -80,7 +78,7 @@ pub fn violated(system: &System, saved: &Saved, state: &State) -> Option<&'stati
     let name = PROPERTIES[at].name;
     match system.holds(at, state) {
         true => is_ahead(system, name, state).then_some(name),
-        false if name == RECOVERABILITY => harm_ahead(system, state).or(Some(name)),
+        false if name == RECOVERABILITY => system.harm_ahead(state).or(Some(name)),
         false => Some(name),
     }
 }

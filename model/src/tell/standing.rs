@@ -7,7 +7,7 @@ use crate::state::{Choice, NOW, Node, State, letter, members};
 use crate::system::System;
 pub use crate::tell::phrases::granted;
 use crate::tell::words::{self, the_servers};
-use crate::variants::rules::Recording;
+use crate::variants::rules::Watched;
 
 /// Of a sampled server's chosen slots, so many of the latest are listed.
 const CHOSEN_LISTED: u64 = 2;
@@ -25,7 +25,7 @@ pub(crate) fn state(system: &System, state: &State) -> String {
 }
 
 /// A server of a sampled run, whose log may be long.
-pub(crate) fn sampled(replica: &Replica<Value, Recording>, now: LocalTime) -> String {
+pub(crate) fn sampled(replica: &Replica<Value, Watched>, now: LocalTime) -> String {
     let (committed, voters) = (replica.history().committed(), replica.epoch().membership.voters);
     let mut said = vec![role(replica), format!("Takes {} for the voters", the_servers(voters.iter()))];
     said.extend(lease(replica, now, replica.lease_remaining(now)));

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::exit::Exit;
 use crate::scope::{self, Scope};
-use crate::search::{self, Counterexample, Outcome, Progress, Request, Verdict};
+use crate::search::{self, Counterexample, Method, Outcome, Progress, Request, Verdict};
 use crate::system::properties::REFINEMENT;
 use crate::system::refinement::Refused;
 use crate::tell::refusal::mistake;
@@ -100,12 +100,14 @@ pub fn run(
                     let description = variants[index];
                     let request =
                         Request { all: true, ..Request::new(scopes.clone(), description.variant, 1) };
-                    let outcome = search::explore(&request, index, progress);
+                    let outcome = search::explore(Method::default(), &request, index, progress);
                     let refused = refused(&outcome).or_else(|| {
                         // The search stopped at the expected violation before refinement failed.
                         let again = Request { only: Some(REFINEMENT), ..request };
                         let refusable = description.refused_by().is_some();
-                        refusable.then(|| refused(&search::explore(&again, index, progress))).flatten()
+                        refusable
+                            .then(|| refused(&search::explore(Method::default(), &again, index, progress)))
+                            .flatten()
                     });
                     let trial = Trial { description, outcome, refused };
                     tell(&trial);

@@ -1,18 +1,17 @@
 //! What a state violates. Whatever tells a run asks here, so that none names a skipped property, or blames progress for harm.
 
-use model_checker::internal::{harm_ahead, is_skipped};
+use crate::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT, is_skipped, place};
 
 use crate::scope::Scope;
 use crate::state::{State, ones};
 use crate::system::System;
-use crate::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT, place};
 
 /// The checked properties that a state violates. If the check of progress meets harm there, that property stands in its place.
 pub(super) fn of(system: &System, state: &State) -> Vec<&'static str> {
     let checked = ones(system.looked_for()).filter(|&at| at < PROPERTIES.len());
     let mut names: Vec<_> =
         checked.filter(|&at| !system.holds(at, state)).map(|at| PROPERTIES[at].name).collect();
-    if let Some(harm) = harm_ahead(system, state) {
+    if let Some(harm) = system.harm_ahead(state) {
         names.retain(|&name| name != RECOVERABILITY);
         names.extend((!names.contains(&harm)).then_some(harm));
     }
@@ -28,7 +27,7 @@ pub(super) fn of_safety(system: &System, state: &State) -> Vec<&'static str> {
 
 /// Whether a property holds in this state, and is violated when the check of progress goes on from it.
 pub(super) fn is_ahead(system: &System, property: &str, state: &State) -> bool {
-    place(property).is_some_and(|at| system.holds(at, state)) && harm_ahead(system, state) == Some(property)
+    place(property).is_some_and(|at| system.holds(at, state)) && system.harm_ahead(state) == Some(property)
 }
 
 /// Whether the state itself violates a safety property other than refinement.
@@ -46,7 +45,7 @@ pub(super) fn skipped(scope: &Scope) -> Vec<&'static str> {
 /// Adds to the properties that a scope is not judged by. A name that this build does not have is not judged anyway.
 pub(super) fn skip<'a>(scope: &mut Scope, names: impl IntoIterator<Item = &'a str>) {
     let all = names.into_iter().filter_map(place);
-    model_checker::internal::skip_properties(scope, all.fold(0, |bits, at| bits | 1 << at));
+    crate::system::properties::skip_properties(scope, all.fold(0, |bits, at| bits | 1 << at));
 }
 
 /// A property's name in what people read. Files and JSON have the released name of progress, [`RECOVERABILITY`].

@@ -4,7 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use model_checker::internal::{self, DISJOINT_QUORUMS, disjoint_quorums, quorum_among};
+use crate::step::answers::withholds_vote;
+use crate::system::quorums::{disjoint_quorums, quorum_among};
+use crate::system::refinement::DISJOINT_QUORUMS;
 use spec::{Delivery, Effect, Message, Phase, Role, ServerId, ServerSet, Slot, View};
 
 use crate::search::Counterexample;
@@ -146,24 +148,20 @@ fn panicked(system: &System, run: &Steps) -> Option<String> {
                     Input::Tick(tick.step(server, system.scope.lease?, system.scope.out_of_bound))
                 }
             };
-            Some(format!(
-                "in step {} server {server} has {}",
-                place + 1,
-                internal::panic_of(system, node, input)?
-            ))
+            Some(format!("in step {} server {server} has {}", place + 1, system.panic_of(node, input)?))
         })
     })
 }
 
 fn lost_by_checkpoint(system: &System, state: &State) -> Option<String> {
     state.servers().iter().find_map(|&node| {
-        let (server, lost) = (node.replica.config().me, internal::lost_by_checkpoint(system, node)?);
+        let (server, lost) = (node.replica.config().me, system.lost_by_checkpoint(node)?);
         Some(format!("if server {server} trimmed its log now (spec/src/integrity/checkpoint.rs), a restart would change {lost}"))
     })
 }
 
 fn unequal_batch(system: &System, state: &State) -> Option<String> {
-    let (node, inputs) = internal::unequal_batch(system, state)?;
+    let (node, inputs) = system.unequal_batch(state)?;
     let server = node.replica.config().me;
     if let [Input::Read] = inputs {
         return Some(format!(
@@ -438,7 +436,7 @@ fn unanswered(system: &System, run: &Steps) -> Option<String> {
 /// How a step leaves a client without an answer.
 fn left_waiting(was: &Node, input: Input, local: &Local, step: &str) -> String {
     let server = was.replica.config().me;
-    if internal::withholds_vote(was, input, &local.effects) {
+    if withholds_vote(was, input, &local.effects) {
         return format!(
             "in {step} server {server} ignores a proposal though it holds no open vote, so a leader that needs the vote waits"
         );

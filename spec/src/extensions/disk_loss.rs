@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::durable::Durable;
 use crate::replica::{Replica, Role};
-use crate::rules::{RecoveryRound, Rules};
+use crate::rules::{Mistake, RecoveryRound, Rules};
 use crate::types::command::Value;
 use crate::types::effect::{Effects, Timer};
 use crate::types::history::Slot;
@@ -115,7 +115,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// A snapshot of another server is installed: what follows it is still to be asked for.
     pub(crate) fn recover_after_snapshot(&mut self) {
         if let Some(recovering) = self.recovering.as_mut().filter(|recovering| recovering.until.is_none())
-            && self.rules.asks_after_snapshot()
+            && !self.rules.has(Mistake::SnapshotsForEver)
         {
             recovering.has_asked = false;
         }
@@ -124,7 +124,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// Chosen values have arrived: the next question need not wait out its back-off. The timer lets the answer's other parts arrive first.
     pub(crate) fn recover_after_values(&self, effects: &mut Effects<V>) {
         if self.recovering.as_ref().is_some_and(|recovering| recovering.until.is_none())
-            && self.rules.asks_after_values()
+            && !self.rules.has(Mistake::BackoffDespiteValues)
         {
             effects.arm(Timer::Retry, self.config.retry_interval, Span::ZERO);
         }
@@ -165,7 +165,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// A server that has no vote here recovers as a voter. Unless it was removed, it knows a later epoch.
     pub(crate) fn on_note_of_unknown_voter(&self, from: ServerId, effects: &mut Effects<V>) {
-        if !self.epoch.removed.contains(from) && self.rules.asks_unknown_voter() {
+        if !self.epoch.removed.contains(from) && !self.rules.has(Mistake::UnknownVoterIgnored) {
             effects.send_at_once(from, self.catch_up_request()); // A question promises nothing.
         }
     }
@@ -286,7 +286,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         reports.into_iter().for_each(|report| self.keep_report(report, effects));
         self.advance_committed(now, effects);
         self.wait_for_grants(now, effects);
-        if next.is_some() && self.rules.asks_for_next_piece(self.epoch.name != epoch) {
+        if next.is_some() && (self.epoch.name == epoch || self.rules.has(Mistake::PiecesAcrossEpochs)) {
             self.ask_to_tell(from, effects);
         }
     }
@@ -310,8 +310,12 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// Every other server has reported: waits until no lease that the lost disk granted can run (4.3.4).
     fn wait_for_grants(&mut self, now: LocalTime, effects: &mut Effects<V>) {
         let Some(&Recovering { told, promised, .. }) = self.recovering.as_ref() else { return };
-        let awaits =
-            self.rules.recovery_awaits_epoch(self.lacks_an_epoch(), promised.epoch > self.epoch.name);
+        // Whoever has promised a view in a later epoch knows the change as chosen, so this server can learn the change first.
+        let awaits = if self.rules.has(Mistake::RecoveryAwaitsHearsay) {
+            self.lacks_an_epoch()
+        } else {
+            promised.epoch > self.epoch.name
+        };
         let all = self.ends_round(RecoveryRound::Tell, told) && !awaits;
         let Some(recovering) = self.recovering.as_mut() else { return };
         if all && recovering.until.is_none() {

@@ -16,8 +16,7 @@
 use crate::paxos::election::Preparing;
 use crate::paxos::participation::Cause;
 use crate::replica::{Replica, Role};
-use crate::rules::Rules;
-use crate::rules::fix::Fix;
+use crate::rules::{Mistake, Rules};
 use crate::types::command::{Change, Outcome, RequestId, Value};
 use crate::types::effect::Effects;
 use crate::types::history::Slot;
@@ -162,7 +161,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     pub(crate) fn hear_of_epoch(&mut self, view: View, effects: &mut Effects<V>) {
         let is_news = view > self.seen;
         self.seen = self.seen.max(view);
-        if is_news || (view.leader != self.seen.leader && !self.rules.lacks(Fix::EachLaterLeaderIsAsked)) {
+        if is_news || (view.leader != self.seen.leader && !self.rules.has(Mistake::LowerLeaderNotAsked)) {
             self.reconcile(view.leader, view.epoch, effects);
         } else {
             self.arm_catch_up(0, effects); // It has asked already.

@@ -76,7 +76,6 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     /// Whether this server asks for pre-votes, or stands.
-    #[doc(hidden)]
     pub fn misses_leader(&self) -> bool {
         self.pre_votes.is_some() || matches!(self.role, Role::Preparing(_))
     }

@@ -13,7 +13,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::replica::Replica;
-use crate::rules::Rules;
+use crate::rules::{Mistake, Rules};
 use crate::types::command::Value;
 use crate::types::effect::{Effects, Timer};
 use crate::types::history::Slot;
@@ -42,7 +42,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
                 self.ask_for_lost(effects);
             }
             _ => {
-                self.repairing.take_if(|_| self.rules.recovery_ends_repair());
+                self.repairing.take_if(|_| !self.rules.has(Mistake::RepairNeverEnds));
                 self.arm_election(effects);
             }
         }
@@ -50,7 +50,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// The first of the others. A server that knows of none names itself, and waits to hear of the epoch that added some.
     fn first_to_ask(&self) -> Option<ServerId> {
-        self.others().next().or_else(|| self.rules.repairs_alone().then_some(self.config.me))
+        self.others()
+            .next()
+            .or_else(|| (!self.rules.has(Mistake::RepairedWithoutTimer)).then_some(self.config.me))
     }
 
     /// Asks the next server for what is chosen, and another one if that takes too long.

@@ -9,7 +9,7 @@ use alloc::boxed::Box;
 
 use crate::paxos::participation::Cause;
 use crate::replica::{Replica, Role};
-use crate::rules::{Departure, Rules};
+use crate::rules::{Departure, Mistake, Rules};
 use crate::types::command::Value;
 use crate::types::effect::{Delivery, Effect, Effects};
 use crate::types::history::Slot;
@@ -28,8 +28,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     /// See [`Input::Install`](crate::Input::Install).
-    #[doc(hidden)]
-    pub fn install(&mut self, snapshot: Snapshot, now: LocalTime, effects: &mut Effects<V>) {
+    pub(crate) fn install(&mut self, snapshot: Snapshot, now: LocalTime, effects: &mut Effects<V>) {
         let slot = snapshot.slot;
         if slot <= self.durable.history.base() {
             return;
@@ -52,7 +51,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
         self.recover_after_snapshot();
         self.advance_committed(now, effects);
-        if matches!(self.role, Role::Leading(_)) && self.rules.proposes_again_after_snapshot() {
+        if matches!(self.role, Role::Leading(_)) && !self.rules.has(Mistake::RequestUnderSnapshot) {
             self.take_waiting(effects);
         }
     }
@@ -238,7 +237,7 @@ mod tests {
         let founders = Snapshot { slot: Slot(9), ..start(three()).snapshot() };
         assert_encoding(&founders, &[9, 0], r#"{"slot":9,"sessions":[]}"#);
         let epoch = Epoch { name: Slot(5), ..three().first_epoch() };
-        let bytes = [&[0xff; 9][..], &[1], &postcard::to_allocvec(&epoch).unwrap(), &[9, 0]].concat();
+        let bytes = [&[0xff; 9][..], &[1], &postcard::to_vec(&epoch).unwrap(), &[9, 0]].concat();
         let json = alloc::format!(
             r#"{{"slot":9,"sessions":[],"epoch":{}}}"#,
             serde_json::to_string(&epoch).unwrap()

@@ -5,7 +5,7 @@
 
 use crate::paxos::participation::Cause;
 use crate::replica::{Replica, Role};
-use crate::rules::{Departure, Rules};
+use crate::rules::{Departure, Mistake, Rules};
 use crate::types::command::Value;
 use crate::types::config::Config;
 use crate::types::effect::Effects;
@@ -16,8 +16,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
     pub(crate) fn has_bound_quorum(&self, now: LocalTime) -> bool {
         let Role::Leading(leading) = &self.role else { return false };
         let binds_without_lease = || match leading.lease.confirmed {
-            0 => self.rules.grants_bind_across_views(),
-            _ => self.rules.grants_bind_despite_doubts(),
+            0 => !self.rules.has(Mistake::SecondRefusalUnseats),
+            _ => !self.rules.has(Mistake::DoubtUnseats),
         };
         self.is_granted(now) || (Some(now) < self.bound_until && binds_without_lease())
     }
@@ -25,7 +25,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// A view is established. If this server's last view had grants, the new view gets one renewal interval for its own, and for its
     /// first proposals. No refusal ends the view meanwhile.
     pub(crate) fn carry_over_to_view(&mut self, now: LocalTime) {
-        if self.bound_until.is_some() && self.rules.grants_bind_across_views() {
+        if self.bound_until.is_some() && !self.rules.has(Mistake::SecondRefusalUnseats) {
             self.await_grants(now);
             self.quiet_until = Some(now + self.config.renew_interval);
         }
@@ -53,7 +53,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     pub(crate) fn give_way(&mut self, now: LocalTime, effects: &mut Effects<V>) {
         self.step_down(effects);
         if let Some(own) = self.grant.filter(|it| it.view.leader == self.config.me && now < it.until)
-            && self.rules.releases_when_giving_way()
+            && !self.rules.has(Mistake::GrantsKept)
         {
             self.release(own.view, effects);
         }

@@ -7,8 +7,6 @@
 //! votes (an old backup, a disk that lies about syncs), and halts. Peers keep marks in memory only.
 //!
 //! So the claim is modest: *a peer that has kept running accepts no start that lacks a record which that peer was told of.*
-//!
-//! Releases up to 0.1.5 report no marks, and are judged by their number of records.
 
 use alloc::vec::Vec;
 
@@ -201,10 +199,6 @@ pub struct Fence {
     held: Mark,
     /// See [`LogReport::confirmed`].
     confirmed: Mark,
-    /// Whether the peer's start reports marks.
-    reports_marks: bool,
-    /// Whether a start has lacked `held`. From then on, a number of records proves nothing.
-    was_rolled_back: bool,
     /// The id of the accepted start; none until the peer reports it.
     start: Option<u64>,
     standing: Standing,
@@ -216,7 +210,7 @@ impl Fence {
     pub fn know(&mut self, incarnation: Incarnation) {
         let generation = Generation::new(incarnation, 0);
         if self.is_new(generation) {
-            (self.generation, self.held, self.was_rolled_back) = (generation, Mark::default(), false);
+            (self.generation, self.held) = (generation, Mark::default());
         }
     }
 
@@ -234,7 +228,7 @@ impl Fence {
     pub fn hear(&mut self, generation: Generation, now: LocalTime) -> Result<(), Option<Fenced>> {
         if self.is_new(generation) {
             self.know(generation.incarnation());
-            (self.generation, self.start, self.reports_marks) = (generation, None, false);
+            (self.generation, self.start) = (generation, None);
             self.standing = if self.held.record > 0 { Standing::Unchecked } else { Standing::Heard };
         }
         let fenced = match self.standing {
@@ -271,30 +265,16 @@ impl Fence {
 
     /// Checks what the peer reports of its own log. Returns true if this call fenced the peer off.
     pub fn on_report(&mut self, report: LogReport) -> bool {
-        self.reports_marks = true;
-        self.judge(report.extent, report.writer, report.confirmed == self.held)
-    }
-
-    /// Like [`Self::on_report`], for a peer whose release reports no marks.
-    pub fn check(&mut self, extent: LogExtent) -> bool {
-        !self.reports_marks && self.judge(extent, None, !self.was_rolled_back)
-    }
-
-    fn judge(
-        &mut self,
-        LogExtent { start, began, durable }: LogExtent,
-        writer: Option<u64>,
-        has_held: bool,
-    ) -> bool {
+        let LogReport { extent: LogExtent { start, began, durable }, writer, confirmed, .. } = report;
         let (generation, held) = (self.generation, self.held.record);
         let incarnation = generation.incarnation();
         let fenced = match (self.standing, self.start.replace(start)) {
             (Standing::Refused(_), _) => return false,
             (_, Some(first)) if first != start => Fenced::DuplicateStart { generation, start: first },
             (_, None) if began < held => Fenced::RolledBack { incarnation, held },
-            (Standing::Unchecked, _) if !has_held => return false,
+            (Standing::Unchecked, _) if confirmed != self.held => return false,
             _ => {
-                (self.standing, self.was_rolled_back) = (Standing::Heard, false);
+                self.standing = Standing::Heard;
                 if durable > held {
                     self.held = Mark { incarnation, record: durable, writer };
                 }
@@ -302,7 +282,6 @@ impl Fence {
             }
         };
         self.standing = Standing::Refused(fenced);
-        self.was_rolled_back |= began < held;
         true
     }
 }
@@ -326,6 +305,16 @@ mod tests {
         LogExtent { start, began, durable }
     }
 
+    /// A report that confirms no record.
+    fn report(fence: &mut Fence, extent: LogExtent) -> bool {
+        fence.on_report(LogReport {
+            extent,
+            writer: None,
+            expected: Mark::default(),
+            confirmed: Mark::default(),
+        })
+    }
+
     fn hear(fence: &mut Fence, incarnation: u64, boots: u64) -> Option<Fenced> {
         fence.hear(Generation::new(incarnation, boots), LocalTime(0)).err().flatten()
     }
@@ -346,17 +335,20 @@ mod tests {
     fn a_server_that_comes_back_with_less_than_it_told_of_is_not_heard_until_its_disk_is_another() {
         let mut fence = Fence::default();
         hear(&mut fence, 0, 1);
-        assert!(!fence.check(extent(1, 0, 50)));
-        assert!(!fence.check(extent(1, 0, 40)), "an earlier word of the same generation");
+        assert!(!report(&mut fence, extent(1, 0, 50)));
+        assert!(!report(&mut fence, extent(1, 0, 40)), "an earlier word of the same generation");
         hear(&mut fence, 0, 2);
         assert_eq!(fence.incarnation(), None, "not before it has said what it holds");
-        assert!(fence.check(extent(2, 49, 49)));
+        assert!(report(&mut fence, extent(2, 49, 49)));
         assert_eq!(fence.incarnation(), None);
-        assert!(!fence.check(extent(2, 50, 50)), "what it says later in this generation changes nothing");
+        assert!(
+            !report(&mut fence, extent(2, 50, 50)),
+            "what it says later in this generation changes nothing"
+        );
         assert_eq!(hear(&mut fence, 0, 2), Some(Fenced::RolledBack { incarnation: 0, held: 50 }));
         hear(&mut fence, 0, 3);
         assert!(
-            !fence.check(extent(3, 50, 50)) && fence.incarnation().is_none(),
+            !report(&mut fence, extent(3, 50, 50)) && fence.incarnation().is_none(),
             "the last record may be another"
         );
         hear(&mut fence, 7, 1);
@@ -368,10 +360,10 @@ mod tests {
         for (named, is_fenced) in [(7, false), (0, true)] {
             let mut fence = Fence::default();
             hear(&mut fence, 0, 1);
-            fence.check(extent(1, 0, 50));
+            report(&mut fence, extent(1, 0, 50));
             fence.know(named);
             assert_eq!(hear(&mut fence, named, 2), None);
-            assert_eq!(fence.check(extent(2, 0, 0)), is_fenced);
+            assert_eq!(report(&mut fence, extent(2, 0, 0)), is_fenced);
         }
     }
 
@@ -379,10 +371,10 @@ mod tests {
     fn a_copy_that_was_started_as_often_as_the_directory_itself_is_told_from_it() {
         let mut fence = Fence::default();
         hear(&mut fence, 0, 4);
-        assert!(!fence.check(extent(1, 10, 20)));
+        assert!(!report(&mut fence, extent(1, 10, 20)));
         hear(&mut fence, 0, 4);
-        assert!(!fence.check(extent(1, 10, 15)), "an earlier word");
-        assert!(fence.check(extent(2, 20, 20)) && fence.incarnation().is_none());
+        assert!(!report(&mut fence, extent(1, 10, 15)), "an earlier word");
+        assert!(report(&mut fence, extent(2, 20, 20)) && fence.incarnation().is_none());
         let refusal = Some(Fenced::DuplicateStart { generation: Generation::new(0, 4), start: 1 });
         assert_eq!((hear(&mut fence, 0, 4), hear(&mut fence, 0, 5)), (refusal, None));
     }
@@ -408,7 +400,6 @@ mod tests {
         hear(peer, 0, log.generation.boots());
         let expectation = own.on_expected(peer.held, log);
         peer.on_report(own.report(log));
-        peer.check(log.extent);
         (expectation, peer.incarnation().is_some())
     }
 

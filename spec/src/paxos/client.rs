@@ -13,8 +13,7 @@ use crate::types::view::{ServerId, View};
 
 impl<V: Value, R: Rules> Replica<V, R> {
     /// See [`Input::Submit`](crate::Input::Submit).
-    #[doc(hidden)]
-    pub fn submit(&mut self, command: Command<V>, effects: &mut Effects<V>) {
+    pub(crate) fn submit(&mut self, command: Command<V>, effects: &mut Effects<V>) {
         self.submit_with(command, Self::propose_pending, effects);
     }
 
@@ -153,8 +152,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     /// See [`Input::Read`](crate::Input::Read).
-    #[doc(hidden)]
-    pub fn read(&mut self, read: ReadId, now: LocalTime, effects: &mut Effects<V>) {
+    pub(crate) fn read(&mut self, read: ReadId, now: LocalTime, effects: &mut Effects<V>) {
         match &mut self.role {
             Role::Leading(leading) if leading.reads.len() < self.config.waiting_max => {
                 leading.reads.push_back(ParkedRead { read, after_round: leading.lease.requested });

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::durable::Durable;
 use crate::replica::{Replica, Role};
-use crate::rules::{Admission, Rules};
+use crate::rules::{Admission, Mistake, Rules};
 use crate::types::command::{Command, Outcome, SessionId, Update, Value};
 use crate::types::config::Config;
 use crate::types::effect::{Delivery, Effects, Timer};
@@ -171,7 +171,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
             return;
         }
         // A question without an end begins just above what its sender has committed.
-        if last == Slot::LAST && first > history.committed().next() && self.rules.asks_back() {
+        if last == Slot::LAST && first > history.committed().next() && !self.rules.has(Mistake::NeverAsksBack)
+        {
             effects.send_at_once(from, self.catch_up_request()); // A question promises nothing.
         }
         let Config { catch_up_max, part_bytes, .. } = self.config;

@@ -127,8 +127,8 @@ mod tests {
             if ordered.remove(&request).is_none() {
                 ordered.insert(request, open(nonce));
             }
-            let bytes = postcard::to_allocvec(&ordered).unwrap();
-            assert_eq!(postcard::to_allocvec(&waiting).unwrap(), bytes);
+            let bytes = postcard::to_vec(&ordered).unwrap();
+            assert_eq!(postcard::to_vec(&waiting).unwrap(), bytes);
             assert!(postcard::from_bytes::<Waiting<u8>>(&bytes).unwrap() == waiting);
         }
         assert!(!waiting.table.is_empty());

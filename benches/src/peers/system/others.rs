@@ -8,9 +8,9 @@ use std::process::{Child, Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use leasehold::exit::Failure;
-use leasehold::load::CLIENTS_PER_SOCKET;
 use leasehold::testbed::free_addresses;
+use leasehold_node::exit::Failure;
+use leasehold_testbed::load::CLIENTS_PER_SOCKET;
 use serde_json::Value;
 use tempfile::TempDir;
 

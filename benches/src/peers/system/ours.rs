@@ -6,14 +6,16 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use hdrhistogram::Histogram;
-use leasehold::client::feed::{FeedError, Start, Watcher};
-use leasehold::client::{Client, ClientError, Destination, Pending, poll_status};
-use leasehold::exit::Failure;
-use leasehold::load::{Generator, KeyDistribution, Load, Measured, Traced};
-use leasehold::members::{Contact, Contacts};
-use leasehold::pending::wait;
+use leasehold::Error;
+use leasehold::client::feed::{Start, Watcher};
+use leasehold::client::{Client, Destination, poll_status};
+use leasehold::pending::{Pending, wait};
 use leasehold::status::Standing;
-use leasehold::testbed::{LocalServers, free_addresses};
+use leasehold::testbed::free_addresses;
+use leasehold_engine::members::{Contact, Contacts};
+use leasehold_node::exit::Failure;
+use leasehold_testbed::load::{Generator, KeyDistribution, Load, Measured, Traced};
+use leasehold_testbed::testbed::LocalServers;
 use spec::{Change, ServerId, ServerSet};
 
 use super::super::processor;
@@ -114,13 +116,13 @@ fn watch(destination: &Destination, stop: &AtomicBool) -> Result<(), Failure> {
     let client = Client::connect(destination).map_err(Failure::runtime)?;
     let mut watcher = wait(Watcher::begin(&client, b"", Start::Now, None)).map_err(Failure::runtime)?;
     while !stop.load(Ordering::Relaxed) {
-        wait(watcher.advance::<FeedError>(&mut |_| Ok(()))).map_err(Failure::runtime)?;
+        wait(watcher.advance::<Error>(&mut |_| Ok(()))).map_err(Failure::runtime)?;
     }
     Ok(())
 }
 
 /// Gives every key a value.
-fn fill(destination: &Destination, keys: u64) -> Result<(), ClientError> {
+fn fill(destination: &Destination, keys: u64) -> Result<(), Error> {
     let store = Client::connect(destination)?.with_timeout(FIRST_ANSWER_TIMEOUT).store();
     let put = |key| store.put(format!("key {key}"), [b'v'; benches::VALUE_BYTES]);
     (0..keys).step_by(FILLED_AT_ONCE).try_for_each(|first| {

@@ -67,9 +67,6 @@ pub(crate) struct Arguments {
     /// Keep the servers' data under this directory, on the disk to measure (with --servers)
     #[arg(long, value_name = "DIRECTORY", requires = "servers", conflicts_with_all = ["config", "addresses"])]
     data: Option<PathBuf>,
-    /// Keep the servers' data in a tmpfs. Deprecated: use `--data /dev/shm`
-    #[arg(long, hide = true, requires = "servers", conflicts_with_all = ["data", "config", "addresses"])]
-    memory: bool,
     /// A running cluster's addresses, comma-separated
     #[arg(long, value_delimiter = ',', env = "LEASEHOLD_SERVERS", value_name = "ADDRESS,…")]
     addresses: Vec<Address>,
@@ -114,9 +111,6 @@ pub(crate) struct Arguments {
     /// Print one JSON object
     #[arg(long)]
     json: bool,
-    /// Print a header and one line of comma-separated values. Deprecated: use `--json`
-    #[arg(long, hide = true, conflicts_with = "json")]
-    csv: bool,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
@@ -180,8 +174,6 @@ fn measure(
     let report = Report::new(arguments, destination, &measured, [&before, &after], &memory, directory);
     if arguments.json {
         print(&report.object(arguments))?;
-    } else if arguments.csv {
-        print(&report.csv(arguments))?;
     } else {
         print(&report.text())?;
     }
@@ -242,7 +234,6 @@ fn running(arguments: &Arguments) -> Result<Destination, Failure> {
 fn directory_of(arguments: &Arguments) -> Result<BenchDirectory, Failure> {
     let directory = match &arguments.data {
         Some(named) => BenchDirectory::named(named)?,
-        None if arguments.memory => BenchDirectory::in_memory()?,
         None => BenchDirectory::choose(&env::temp_dir())?,
     };
     if let Some(notice) = &directory.notice {

@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use leasehold_engine::clock::to_millis;
-use leasehold_node::config::{Configuration, NodeConfig, SecurityError, Warning};
+use leasehold_engine::error::{Error, UnsafeConfig};
+use leasehold_engine::input::read_text;
+use leasehold_node::config::{NodeConfig, SecurityError};
 use leasehold_node::exit::{Exit, Failure, print};
 use leasehold_node::frontend::page::PageError;
-use leasehold_node::memory_log;
-use leasehold_node::node::{Node, StartError};
+use leasehold_node::node::Node;
 use serde_json::json;
 use spec::ConfigError;
 use spec::internal::timely_limit;
@@ -50,21 +51,20 @@ pub(crate) struct Arguments {
 pub(crate) fn run(action: &Action) -> Result<Exit, Failure> {
     let Action::Check(Arguments { file, config, json: as_json }) = action;
     let file = file.as_ref().or(config.as_ref()).expect("clap requires one of them");
-    let (text, config, memory_log) = load(file)?;
+    let config = NodeConfig::load(file)?;
+    let text = read_text(file).map_err(Failure::usage)?;
     if let Err(error) = Node::check(&config) {
         let at =
             key_of(&config, &error).map_or_else(|| file.display().to_string(), |key| place(file, &text, key));
-        return Err(Failure::new(error.exit(), format!("{at}: {error}")));
+        return Err(Failure::new(Exit::of(error.kind()), format!("{at}: {error}")));
     }
-    if let Some((key, reason)) = obstacle(&config).filter(|&(key, _)| key != "data" || !memory_log) {
+    if let Some((key, reason)) = obstacle(&config) {
         return Err(Failure::usage(format!("{}: {reason}", place(file, &text, key))));
     }
-    let not_durable = memory_log.then(|| Warning { key: "memory_log", reason: memory_log::WARNING.into() });
     let warnings: Vec<_> = config
         .warnings()
         .into_iter()
         .chain(config.machine_warnings())
-        .chain(not_durable)
         .map(|warning| format!("{}: {}", place(file, &text, warning.key), warning.reason))
         .collect();
     let timely_ms = config.protocol().ok().as_ref().and_then(timely_limit).map(|it| to_millis(it).floor());
@@ -81,14 +81,6 @@ pub(crate) fn run(action: &Action) -> Result<Exit, Failure> {
         eprintln!("{}: a node can start with it", file.display());
     }
     Ok(Exit::Done)
-}
-
-fn load(file: &Path) -> Result<(String, NodeConfig, bool), Failure> {
-    let usage = |error: &dyn std::fmt::Display| Failure::usage(error);
-    let Configuration { base: config, memory_log, .. } =
-        Configuration::load(file).map_err(|error| usage(&error))?;
-    let text = fs::read_to_string(file).map_err(|error| usage(&error))?;
-    Ok((text, config, memory_log))
 }
 
 /// A setting that would fail only when the node binds its ports or opens its data, and why.
@@ -108,29 +100,30 @@ fn obstacle(config: &NodeConfig) -> Option<(&'static str, &'static str)> {
 }
 
 /// The setting that a start error refers to; none if the error already names the file or setting.
-fn key_of(config: &NodeConfig, error: &StartError) -> Option<&'static str> {
-    Some(match error {
-        StartError::Config(ConfigError::NotAMember) => "server",
-        StartError::Config(ConfigError::Servers | ConfigError::Quorums | ConfigError::QuorumOfOne) => {
-            "servers"
-        }
-        StartError::Config(ConfigError::Terms) => "lease_ms",
-        StartError::Config(ConfigError::RenewInterval) => "renew_ms",
-        StartError::Config(ConfigError::Limits) if config.waiting == 0 => "waiting",
-        StartError::Config(ConfigError::Limits) if config.sessions == 0 => "sessions",
-        StartError::Config(ConfigError::Limits) => "window",
-        StartError::Security(SecurityError::ServerKeys { .. }) => "server_keys",
-        StartError::Security(SecurityError::NotMine { .. }) => "key",
-        StartError::Security(SecurityError::Contradiction(key)) => key,
-        StartError::Page(PageError::Public(_)) => "page",
-        _ => return None,
-    })
+fn key_of(config: &NodeConfig, error: &Error) -> Option<&'static str> {
+    if let Some(UnsafeConfig(error)) = error.downcast_ref() {
+        return match error {
+            ConfigError::NotAMember => Some("server"),
+            ConfigError::Servers | ConfigError::Quorums | ConfigError::QuorumOfOne => Some("servers"),
+            ConfigError::Terms => Some("lease_ms"),
+            ConfigError::RenewInterval => Some("renew_ms"),
+            ConfigError::Limits if config.waiting == 0 => Some("waiting"),
+            ConfigError::Limits if config.sessions == 0 => Some("sessions"),
+            ConfigError::Limits => Some("window"),
+        };
+    }
+    match error.downcast_ref() {
+        Some(SecurityError::ServerKeys { .. }) => Some("server_keys"),
+        Some(SecurityError::NotMine { .. }) => Some("key"),
+        Some(SecurityError::Contradiction(key)) => Some(key),
+        _ => matches!(error.downcast_ref(), Some(PageError::Public(_))).then_some("page"),
+    }
 }
 
 /// A setting's location as `file:line`; just the file if it is not set there.
 fn place(file: &Path, text: &str, key: &str) -> String {
     let sets = |line: &str| line.split('=').next().is_some_and(|name| name.trim() == key);
-    match text.trim_start_matches('\u{feff}').lines().position(sets) {
+    match text.lines().position(sets) {
         Some(line) => format!("{}:{}, `{key}`", file.display(), line + 1),
         None => format!("{}, `{key}` (not given)", file.display()),
     }

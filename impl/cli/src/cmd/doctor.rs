@@ -87,7 +87,7 @@ impl Group {
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let found = examine(&arguments.dir).map_err(Failure::runtime)?;
     if let Some(error @ LogError::NotBegun { .. }) = &found.problem {
-        return Err(Failure::new(Exit::of_log(error), error));
+        return Err(Failure::new(Exit::of(error.kind()), error));
     }
     let diagnosis = diagnose(arguments, found);
     let text = if arguments.json { diagnosis.object().to_string() } else { diagnosis.text() };
@@ -110,7 +110,7 @@ fn diagnose(arguments: &Arguments, mut found: Examination) -> Diagnosis<'_> {
     let exit = match &found.problem {
         _ if differs => Exit::WrongIdentity,
         Some(error) if matches!(error, LogError::Damaged { .. } | LogError::WrongIdentity { .. }) => {
-            Exit::of_log(error)
+            Exit::of(error.kind())
         }
         Some(_) => Exit::Runtime,
         None if found.is_damaged() => Exit::DamagedData,

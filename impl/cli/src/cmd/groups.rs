@@ -2,17 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{IsTerminal, stderr};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use comfy_table::Table;
 use comfy_table::presets::NOTHING;
+use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::members::Members;
 use leasehold_node::exit::{Exit, Failure, print};
 use leasehold_store::admin::{self, Command, Event, Options, Outcome, Step};
-use leasehold_store::client::{Client, ClientError, StoreClient};
+use leasehold_store::client;
+use leasehold_store::client::{Client, StoreClient};
+use leasehold_store::kv::Reply;
 use leasehold_store::kv::control::{Inquiry, Report};
-use leasehold_store::kv::{Question, Reply};
 use leasehold_store::pending::wait;
 use serde_json::json;
 use spec::shard::{DIRECTORY, GroupId};
@@ -38,9 +40,6 @@ Every change needs a key with the role `operator`, and is checked as a whole bef
 
 Exit codes: 0 done · 1 refused · 2 there is no such group or server · 24 no answer in time. The error lists the steps that
 were done";
-
-/// How often a group whose keys are locked is asked for their number.
-const LOCKED_FOR: Duration = Duration::from_millis(5);
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
@@ -86,7 +85,7 @@ enum Action {
 pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     let (timeout, options) = (Duration::from_millis(arguments.timeout_ms), plan::options(&arguments.servers));
     let found = arguments.servers.find(timeout)?;
-    let client = Client::connect(&found.destination).map_err(Failure::runtime)?.with_timeout(timeout);
+    let client = Client::connect(&found.destination)?.with_timeout(timeout);
     let command = match &arguments.action {
         Action::List => return list(&client, arguments.json),
         Action::Add { at } => Command::AddGroup((!at.is_empty()).then(|| at.iter().copied().collect())),
@@ -187,7 +186,7 @@ fn list(client: &Client, json: bool) -> Result<Exit, Failure> {
         });
         match counted {
             Ok(keys) => row.keys = Some(keys),
-            Err(ClientError::Removed(_)) => continue,
+            Err(error) if error.kind() == ErrorKind::Removed => continue,
             Err(error) => failure = failure.or(Some(plan::unread(group, error))),
         }
         rows.push(row);
@@ -204,22 +203,9 @@ fn list(client: &Client, json: bool) -> Result<Exit, Failure> {
     failure.map_or(Ok(Exit::Done), Err)
 }
 
-fn count_keys(client: &Client) -> Result<u64, ClientError> {
-    let ask =
-        |query: Vec<u8>| Reply::decode(&client.read(query).wait()?).map_err(|_| ClientError::Unexpected);
-    if let Some(report) = Report::of(&ask(Inquiry::Report.encode())?) {
-        return Ok(report.keys);
-    }
-    // An earlier release counts only while no key is locked.
-    let begun = Instant::now();
-    while begun.elapsed() < client.timeout() {
-        match ask(Question::Scan { prefix: Vec::new(), after: None, max: 0, values: false }.encode())? {
-            Reply::Scanned { total, .. } => return Ok(total),
-            Reply::Locked { .. } => std::thread::sleep(LOCKED_FOR),
-            _ => return Err(ClientError::Unexpected),
-        }
-    }
-    Err(ClientError::NoAnswer(client.timeout()))
+fn count_keys(client: &Client) -> Result<u64, Error> {
+    let reply = Reply::decode(&client.read(Inquiry::Report.encode()).wait()?);
+    Ok(reply.ok().as_ref().and_then(Report::of).ok_or_else(client::unexpected)?.keys)
 }
 
 fn table(rows: &[Row]) -> String {

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use leasehold_engine::names::Address;
-use leasehold_node::config::{Configuration, DEFAULT_CLUSTER};
+use leasehold_node::config::{DEFAULT_CLUSTER, NodeConfig};
 use leasehold_node::data;
 use leasehold_node::exit::{Exit, Failure, print};
 use serde_json::json;
@@ -31,9 +31,10 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let path = &arguments.config;
-    let config = Configuration::load(path).map_err(Failure::usage)?.base;
-    data::init(&config)
-        .map_err(|error| Failure::new(error.exit(), format!("server {}: {error}", config.server)))?;
+    let config = NodeConfig::load(path)?;
+    data::init(&config).map_err(|error| {
+        Failure::new(Exit::of(error.kind()), format!("server {}: {error}", config.server))
+    })?;
     if config.cluster == DEFAULT_CLUSTER && !config.servers.iter().all(Address::is_loopback) {
         eprintln!(
             "warning: `cluster` has its default, {DEFAULT_CLUSTER}. Only that id keeps a new cluster from taking the data of an earlier \

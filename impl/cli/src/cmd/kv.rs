@@ -16,11 +16,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use leasehold_engine::error::Error;
 use leasehold_engine::names::Address;
 use leasehold_node::exit::{Exit, Failure};
+use leasehold_store::client::Client;
 use leasehold_store::client::feed::Start;
-use leasehold_store::client::{Client, ClientError};
-use leasehold_store::internal::send_error;
 use leasehold_store::kv::{Action, Condition, Lifetime, Reply, Step, Store};
 use spec::Slot;
 
@@ -182,8 +182,8 @@ enum Operation {
 pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     let timeout = Duration::from_millis(arguments.timeout_ms);
     let found = arguments.servers.find(timeout)?;
-    let client = Client::connect(&found.destination).map_err(Failure::runtime)?.with_timeout(timeout);
-    operate(&client, arguments.operation, arguments.json).map_err(|failure| match send_error(&client) {
+    let client = Client::connect(&found.destination)?.with_timeout(timeout);
+    operate(&client, arguments.operation, arguments.json).map_err(|failure| match client.send_error() {
         Some(cause) => Failure { message: format!("{cause}\n{}", failure.message), ..failure },
         None => failure,
     })
@@ -250,31 +250,12 @@ pub(super) fn write_pairs(pairs: &Store) -> Result<u64, Failure> {
 fn refused(reply: &Reply) -> Failure {
     let message = match reply {
         Reply::TooMuch => "the response is too large; nothing was changed",
-        _ => "the servers run another state machine, or an older release",
+        _ => "the servers run another state machine",
     };
     Failure::runtime(message)
 }
 
 /// Maps a client error to a failure with its exit code.
-pub(super) fn failure(error: &ClientError) -> Failure {
-    let exit = match error {
-        ClientError::OutcomeUnknown(_)
-        | ClientError::TransferUnknown(_)
-        | ClientError::ChangeUnknown(_)
-        | ClientError::SessionLost
-        | ClientError::NoAnswer(_) => Exit::OutcomeUnknown,
-        ClientError::TooLong { .. } | ClientError::Removed(_) => Exit::Usage,
-        ClientError::Io(_)
-        | ClientError::Forbidden
-        | ClientError::Refused(_)
-        | ClientError::Compacted { .. }
-        | ClientError::Unexpected
-        | ClientError::Closed
-        | ClientError::OverQuota
-        | ClientError::NoOperator
-        | ClientError::Superseded
-        | ClientError::NotTheseMembers(_)
-        | ClientError::NoSuccessor => Exit::Runtime,
-    };
-    Failure::new(exit, error)
+pub(super) fn failure(error: &Error) -> Failure {
+    Failure::from(error.clone())
 }

@@ -7,10 +7,11 @@ use clap::{Args, Subcommand};
 use comfy_table::Table;
 use comfy_table::presets::NOTHING;
 use indicatif::{ProgressBar, ProgressStyle};
+use leasehold_engine::error::ErrorKind;
 use leasehold_engine::members::{Contact, Contacts, Members, name};
 use leasehold_node::exit::{Exit, Failure, print};
 use leasehold_store::admin::{self, Command, Event, Outcome, Plan};
-use leasehold_store::client::{Client, ClientError, Destination, TIMEOUT};
+use leasehold_store::client::{Client, Destination, TIMEOUT};
 use leasehold_store::pending::wait;
 use serde_json::{Value, json};
 use spec::shard::{DIRECTORY, GroupId};
@@ -128,7 +129,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     // A short wait for a new server must not leave the outcome of a change unknown.
     let timeout = given.unwrap_or(TIMEOUT).max(TIMEOUT);
     let found = arguments.servers.find(timeout)?;
-    let client = Client::connect(&found.destination).map_err(Failure::runtime)?.with_timeout(timeout);
+    let client = Client::connect(&found.destination)?.with_timeout(timeout);
     let command = arguments.action.command();
     let groups = groups(&client, &found).map_err(|Failure { exit, message }| {
         let claim = if message.ends_with('?') { " Nothing was changed" } else { ". Nothing was changed" };
@@ -175,7 +176,9 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
 fn groups(client: &Client, found: &Found) -> Result<BTreeSet<GroupId>, Failure> {
     match wait(admin::groups(client)) {
         Ok(groups) => Ok(groups),
-        Err(ClientError::Unexpected) => Ok(found.groups(None, client.timeout())?.into_iter().collect()),
+        Err(error) if error.kind() == ErrorKind::Incompatible => {
+            Ok(found.groups(None, client.timeout())?.into_iter().collect())
+        }
         Err(error) => Err(plan::unread(DIRECTORY, error)),
     }
 }

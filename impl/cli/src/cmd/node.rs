@@ -1,6 +1,5 @@
 //! `leasehold node`: one server in the foreground.
 
-use std::fmt::Display;
 use std::io::Read;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -10,13 +9,8 @@ use std::thread;
 use std::time::Duration;
 
 use clap::Args;
-use leasehold_engine::reason::Reason;
-use leasehold_engine::server::Stopped;
-use leasehold_engine::storage::StorageError;
-use leasehold_engine::storage::wal::LogError;
-use leasehold_node::config::{Configuration, NodeConfig, Warning};
+use leasehold_node::config::{NodeConfig, Warning};
 use leasehold_node::exit::{Exit, Failure};
-use leasehold_node::memory_log::{self, MemoryLog};
 use leasehold_node::node::Node;
 use leasehold_store::kv::Store;
 use tracing::{info, warn};
@@ -88,8 +82,7 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let hung_up = super::signals::on_hangup()?;
-    let mut configuration = Configuration::load(&arguments.config).map_err(Failure::usage)?;
-    let config = &mut configuration.base;
+    let config = NodeConfig::load(&arguments.config)?;
     arguments.logging.start();
     let interrupted = super::on_interrupt()?;
     let parent_gone = Arc::new(AtomicBool::new(false));
@@ -100,15 +93,14 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     for Warning { key, reason } in config.machine_warnings() {
         warn!(server, what = "configuration", key, "server {server}: {reason}");
     }
-    let _memory_log = configuration.memory_log.then(|| begin_in_memory(config)).transpose()?;
-    let node = Node::start_configured(
-        &configuration,
+    let node = Node::start_groups(
+        &config,
         move |group| Store::shard(group, founders),
         move |notice| {
             super::log::write(server, notice);
         },
     )
-    .map_err(|error| Failure::new(error.exit(), format!("server {server}: {error}")))?;
+    .map_err(|error| Failure::new(Exit::of(error.kind()), format!("server {server}: {error}")))?;
     info!(server, what = "serving", address = %node.address(), "server {server}: serving on {}", node.address());
 
     while !node.is_finished() && !parent_gone.load(Ordering::Relaxed) {
@@ -121,22 +113,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
             Ok(()) | Err(RecvTimeoutError::Disconnected) => break,
         }
     }
-    node.stop().map_err(|error| {
-        let exit = match error {
-            _ if matches!(error.reason(), Some(Reason::OtherCluster(_))) => Exit::WrongIdentity,
-            _ if matches!(error.reason(), Some(Reason::Invariant(_))) => Exit::DamagedData,
-            Stopped::Disk(StorageError::Failed(ref cause))
-                if matches!(cause.downcast_ref(), Some(LogError::Gone { .. })) =>
-            {
-                Exit::RecoverNeeded
-            }
-            Stopped::Disk(_) => Exit::Disk,
-            Stopped::Diverged(_) => Exit::DamagedData,
-            Stopped::FencedOff(_) => Exit::RecoverNeeded,
-            Stopped::Network(_) | Stopped::State(_) | Stopped::Group(_) => Exit::Runtime,
-        };
-        Failure::new(exit, format!("server {server}: {error}"))
-    })?;
+    node.stop().map_err(|error| Failure::new(Exit::of(error.kind()), format!("server {server}: {error}")))?;
     info!(server, what = "stopped", "server {server}: stopped");
     Ok(Exit::Done)
 }
@@ -154,15 +131,6 @@ fn reload(server: u8, node: &Node) {
         }
     };
     info!(server, what = "reloaded", "server {server}: SIGHUP: {done}; other settings need a restart");
-}
-
-fn begin_in_memory(config: &mut NodeConfig) -> Result<MemoryLog, Failure> {
-    let server = config.server;
-    let failure = |exit, error: &dyn Display| Failure::new(exit, format!("server {server}: {error}"));
-    // A mistake in the file must not use up the server's only start.
-    Node::check(config).map_err(|error| failure(error.exit(), &error))?;
-    warn!(server, what = "forgetful", "server {server}: {}", memory_log::WARNING);
-    MemoryLog::begin(config).map_err(|error| failure(error.exit(), &error))
 }
 
 fn watch_stdin(gone: Arc<AtomicBool>) {

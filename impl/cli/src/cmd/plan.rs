@@ -1,9 +1,10 @@
 //! What `members` and `groups` share: they run an [`admin::Command`], and print its plan, its steps or its failure.
 
+use leasehold_engine::error::Error;
 use leasehold_node::config::NodeConfig;
 use leasehold_node::exit::{Exit, Failure};
-use leasehold_store::admin::{self, Cause, Command, Event, Options, Outcome, Plan, Step};
-use leasehold_store::client::{Client, ClientError};
+use leasehold_store::admin::{self, Cause, Command, Event, Options, Outcome, Plan, Step, Unfinished};
+use leasehold_store::client::Client;
 use leasehold_store::pending::wait;
 use serde_json::Value;
 
@@ -30,16 +31,17 @@ pub(super) fn carry_out(
     wait(admin::run(client, command, options, report)).map_err(|error| failure(&error))
 }
 
-fn failure(error: &admin::Error) -> Failure {
-    match error.cause {
-        Cause::TooManyGroups => Failure::runtime(format!("{error}. {}", supply::WAY_OUT)),
-        _ if error.uncertain.is_some() => Failure::new(Exit::OutcomeUnknown, error),
-        _ => Failure::new(exit(&error.cause), error),
+fn failure(error: &Error) -> Failure {
+    match error.downcast_ref() {
+        Some(Unfinished { cause: Cause::TooManyGroups, .. }) => {
+            Failure::runtime(format!("{error}. {}", supply::WAY_OUT))
+        }
+        _ => error.clone().into(),
     }
 }
 
 /// The failure of a read, which changes nothing.
-pub(super) fn unread(group: u16, error: ClientError) -> Failure {
+pub(super) fn unread(group: u16, error: Error) -> Failure {
     let cause = Cause::of(group, error);
     Failure::new(exit(&cause), cause)
 }

@@ -3,14 +3,16 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use bytesize::{ByteSize, ParseOptions};
 use clap::Args;
+use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_node::exit::{Exit, Failure, print};
-use leasehold_store::client::{Client, ClientError};
+use leasehold_store::client::Client;
 use leasehold_store::kv::Usage;
 use serde_json::json;
 use spec::shard::GroupId;
 
-use super::{JSON_SCHEMA, Servers, kv, unreported};
+use super::{JSON_SCHEMA, Servers, unreported};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -22,17 +24,6 @@ each key. A server should have four times as much memory as the quota lets it ho
 
 Exit codes: 0 done · 1 the quota cannot be set yet · 2 usage · 24 outcome unknown";
 
-const UNITS: [(&str, u64); 9] = [
-    ("B", 1),
-    ("kB", 1000),
-    ("MB", 1000_u64.pow(2)),
-    ("GB", 1000_u64.pow(3)),
-    ("TB", 1000_u64.pow(4)),
-    ("KiB", 1 << 10),
-    ("MiB", 1 << 20),
-    ("GiB", 1 << 30),
-    ("TiB", 1 << 40),
-];
 const NO_QUOTA: &str = "the store gets its first quota with its first write, or once an upgrade has reached every member; see `leasehold status`";
 
 #[derive(Args, Debug)]
@@ -54,14 +45,14 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     let timeout = Duration::from_millis(arguments.timeout_ms);
     let found = arguments.servers.find(timeout)?;
-    let store = Client::connect(&found.destination).map_err(Failure::runtime)?.with_timeout(timeout).store();
+    let store = Client::connect(&found.destination)?.with_timeout(timeout).store();
     // Setting takes several requests, so one without an answer does not show that nothing was changed.
-    let failed = |error| match error {
-        ClientError::NoAnswer(_) if arguments.set.is_some() => Failure::new(
+    let failed = |error: Error| match error.kind() {
+        ErrorKind::NoAnswer if arguments.set.is_some() => Failure::new(
             Exit::OutcomeUnknown,
             "outcome unknown: a group did not answer in time, and the quota may be set. Repeating the command is safe",
         ),
-        error => kv::failure(&error),
+        _ => error.into(),
     };
     if let Some(bytes) = arguments.set
         && !store.set_quota(bytes).wait().map_err(failed)?
@@ -97,16 +88,12 @@ fn report(usage: BTreeMap<GroupId, Usage>, json: bool) -> Result<Exit, Failure> 
 }
 
 fn size(text: &str) -> Result<u64, String> {
-    let (number, unit) =
-        text.split_at(text.find(|letter: char| !letter.is_ascii_digit()).unwrap_or(text.len()));
-    let unit = match unit.trim_start() {
-        "" => Some(1),
-        unit => UNITS.iter().find(|(name, _)| name.eq_ignore_ascii_case(unit)).map(|&(_, bytes)| bytes),
-    };
-    match number.parse::<u64>().ok().zip(unit).and_then(|(number, unit)| number.checked_mul(unit)) {
-        Some(0) => Err("a quota of 0 would refuse every new key; for no limit, give a large size".into()),
-        Some(bytes) => Ok(bytes),
-        None => Err("expected a whole number and a unit, like 500MB or 2GiB".into()),
+    match ParseOptions::default().reject_short_units().parse(text) {
+        Ok(ByteSize(0)) => {
+            Err("a quota of 0 would refuse every new key; for no limit, give a large size".into())
+        }
+        Ok(ByteSize(bytes)) => Ok(bytes),
+        Err(_) => Err("expected a number and a unit, like 500MB or 2GiB".into()),
     }
 }
 
@@ -115,8 +102,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_size_is_a_whole_number_with_or_without_a_unit() {
-        assert_eq!(["17", "2kB", "3 mib", "1GiB"].map(size), [17, 2000, 3 << 20, 1 << 30].map(Ok));
-        assert!(["", "0", "GB", "1.5GB", "2G", "-1", "99999999TiB"].map(size).iter().all(Result::is_err));
+    fn a_size_is_a_number_with_or_without_a_unit() {
+        assert_eq!(["17", "2kB", "3 mib", "1.5GiB"].map(size), [17, 2000, 3 << 20, 3 << 29].map(Ok));
+        assert_eq!(size("99999999TiB"), Ok(u64::MAX));
+        assert!(["", "0", "GB", "2G", "-1"].map(size).iter().all(Result::is_err));
     }
 }

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use leasehold_node::config::Configuration;
+use leasehold_node::config::NodeConfig;
 use leasehold_node::data::{self, Recover, Recovered};
 use leasehold_node::exit::{Exit, Failure, print};
 use serde_json::json;
@@ -40,10 +40,11 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let path = &arguments.config;
-    let config = Configuration::load(path).map_err(Failure::usage)?.base;
+    let config = NodeConfig::load(path)?;
     let order = Recover { at_least: arguments.above.saturating_add(1), force: arguments.force };
-    let Recovered { incarnation, set_aside } = data::recover(&config, order)
-        .map_err(|error| Failure::new(error.exit(), format!("server {}: {error}", config.server)))?;
+    let Recovered { incarnation, set_aside } = data::recover(&config, order).map_err(|error| {
+        Failure::new(Exit::of(error.kind()), format!("server {}: {error}", config.server))
+    })?;
     let (server, directory) = (config.server, config.data.display());
     if arguments.json {
         let object = json!({

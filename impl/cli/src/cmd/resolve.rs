@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use leasehold_engine::internal::noted_trusts;
-use leasehold_node::config::Configuration;
+use leasehold_engine::storage::wal::noted_trusts;
+use leasehold_node::config::NodeConfig;
 use leasehold_node::data::{self, Resolved};
 use leasehold_node::exit::{Exit, Failure, print};
 use serde_json::json;
@@ -40,7 +40,7 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
-    let config = Configuration::load(&arguments.config).map_err(Failure::usage)?.base;
+    let config = NodeConfig::load(&arguments.config)?;
     let (server, trusted) = (config.server, ServerId(arguments.trust));
     if usize::from(trusted.0) >= config.servers.len()
         && !noted_trusts(&config.data).disputers().contains(trusted)
@@ -51,7 +51,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         )));
     }
     let resolved = data::resolve(&config, trusted)
-        .map_err(|error| Failure::new(error.exit(), format!("server {server}: {error}")))?;
+        .map_err(|error| Failure::new(Exit::of(error.kind()), format!("server {server}: {error}")))?;
     let (state, text) = match resolved {
         Resolved::Kept => (
             "kept",

@@ -12,12 +12,12 @@ use std::time::Duration;
 use clap::Args;
 use comfy_table::Table;
 use comfy_table::presets::NOTHING;
-use leasehold_engine::internal::{Paths, with_writes_waiting};
 use leasehold_engine::names::Address;
 use leasehold_engine::status::{Health, Status, Verdict};
+use leasehold_engine::telemetry::Paths;
 use leasehold_engine::wire::GROUP;
 use leasehold_node::exit::{Exit, Failure, print};
-use leasehold_store::internal::{Heard, poll_paths};
+use leasehold_store::client::poll::{Heard, poll_paths};
 use serde_json::{Value, json};
 use spec::{Membership, ServerId};
 
@@ -157,7 +157,7 @@ impl Look {
                 let mut blocked = group::blocked(&groups, &up, timeout)?;
                 blocked.extend(doubts::note(&doubts, &mut groups));
                 for group in groups.iter_mut().filter(|it| writes_wait.contains(&it.id)) {
-                    group.verdict = with_writes_waiting(group.verdict);
+                    group.verdict = group.verdict.with_writes_waiting();
                 }
                 break (heard, statuses, blocked, groups, paths, send_error);
             }

@@ -3,10 +3,11 @@
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use leasehold_engine::error::ErrorKind;
 use leasehold_engine::status::{Standing, Status};
 use leasehold_engine::wire::Settings;
 use leasehold_node::exit::{Exit, Failure, print};
-use leasehold_store::client::{Client, ClientError, Destination, poll_group, successor};
+use leasehold_store::client::{Client, Destination, poll_group, successor};
 use serde_json::json;
 use spec::ServerId;
 
@@ -86,7 +87,7 @@ fn where_it_votes(
     timeout: Duration,
 ) -> Result<Vec<u16>, Failure> {
     let Some(to) = to.filter(|_| groups.len() > 1).map(ServerId) else { return Ok(groups) };
-    let client = Client::connect(&found.destination).map_err(Failure::runtime)?.with_timeout(timeout / 2);
+    let client = Client::connect(&found.destination)?.with_timeout(timeout / 2);
     let asked: Vec<_> = groups.iter().map(|&group| client.in_group(group).members()).collect();
     let mut leadable = Vec::new();
     for (group, members) in groups.into_iter().zip(asked) {
@@ -139,10 +140,10 @@ fn transfer(
     };
     let begun = Instant::now();
     // Allow half the timeout for a response, and the rest for finding out the outcome.
-    let client = Client::connect(destination).map_err(Failure::runtime)?;
+    let client = Client::connect(destination)?;
     let unanswered = match client.in_group(group).with_timeout(timeout / 2).transfer(to).wait() {
         Ok(()) => None,
-        Err(error @ ClientError::TransferUnknown(_)) => Some(error),
+        Err(error) if error.kind() == ErrorKind::OutcomeUnknown => Some(error),
         Err(error) => return Err(kv::failure(&error)),
     };
     let leads = await_leader(destination, group, to, begun, timeout)?;

@@ -5,7 +5,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use leasehold_engine::internal::read_file;
+use leasehold_engine::input::read_file;
 use leasehold_engine::trace::{Unreadable, Verdict, Verifier, Violation};
 use leasehold_node::exit::{Exit, Failure, print};
 use serde_json::{Value, json};
@@ -21,12 +21,13 @@ Examples:
   leasehold verify 0/trace 1/trace 2/trace   also check that servers agree and leases never overlap
   leasehold verify --json trace/
 
-Use the version that wrote the traces, or a later one: they are replayed through this program's handlers. It checks:
+The traces are replayed through this program's handlers. It checks:
   - the order, kind and slot of every record, message, timer and answer
   - that no message was sent before the records it depends on were durable
   - that the clock was never read before the corresponding input
   - the disk's contents after a restart
   - across servers, the command in each slot, and who held the lease when
+Of a trace whose handlers this program lacks, it checks only the last point, and says so.
 
 Exit codes: 0 verified · 10 a violation was found · 14 trace files are missing, but the rest is verified ·
 20 a file is damaged · 21 the traces are from different clusters";
@@ -109,7 +110,7 @@ fn same(one: &Path, other: &Path) -> bool {
 }
 
 fn text(verdict: &Verdict, damaged: &[String]) -> String {
-    let Verdict { servers, starts, inputs, nanos, slots, leases, gaps, violations } = verdict;
+    let Verdict { servers, starts, inputs, nanos, slots, leases, not_replayed, gaps, violations } = verdict;
     let what = format!(
         "{inputs} inputs of {servers} server{} over {} s, in {starts} start{}",
         if *servers == 1 { "" } else { "s" },
@@ -129,6 +130,11 @@ fn text(verdict: &Verdict, damaged: &[String]) -> String {
                 "Replayed: {what}. What a server did after its first violation was not checked"
             ));
         }
+    }
+    if *not_replayed > 0 {
+        lines.push(format!(
+            "In {not_replayed} of the files only chosen values and leases were checked. To replay them too, use the version that wrote them"
+        ));
     }
     let missing = |next: &String| format!("incomplete: files are missing before {next}");
     lines.extend(gaps.iter().map(missing));
@@ -162,6 +168,7 @@ fn object(verdict: &Verdict, damaged: &[String], exit: Exit) -> Value {
         "nanos": verdict.nanos,
         "slots": verdict.slots,
         "leases": verdict.leases,
+        "not_replayed": verdict.not_replayed,
         "violations": verdict.violations.iter().map(violation).collect::<Vec<_>>(),
         "missing_before": verdict.gaps,
         "damaged": damaged,

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A server of 0.1.5 or earlier gives these bytes to its state machine.
+/// The bytes of the query.
 pub const INDEX_QUERY: &[u8] = b"\xffleasehold index\x00\x5d\xe1\x37\x8a\xc9\x04\x76";
 
 /// What the server says beside the slot, unless an update that waits for its state machine may found a group.
@@ -20,7 +20,9 @@ const ANSWER: &[u8] = b"\xffleasehold groups\x00";
 
 impl IndexAnswer {
     pub(crate) fn encode(&self) -> Vec<u8> {
-        postcard::to_extend(self, ANSWER.to_vec()).expect("writing plain data to memory cannot fail")
+        let mut answer = ANSWER.to_vec();
+        leasehold_transport::append(&mut answer, self);
+        answer
     }
 
     /// None if the server has said nothing.

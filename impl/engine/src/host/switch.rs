@@ -24,8 +24,8 @@ pub(crate) struct Switch {
 }
 
 impl Switch {
-    pub(super) fn new(proposals: LocalProposals, has_extension: bool) -> Self {
-        let version = if has_extension { OF_STORE } else { OF_PROGRAM };
+    pub(super) fn new(proposals: LocalProposals, is_store: bool) -> Self {
+        let version = if is_store { OF_STORE } else { OF_PROGRAM };
         Self { version, stage: Stage::Unused, holds_updates: true, proposals, result: None }
     }
 

@@ -27,3 +27,9 @@ pub(super) fn is_switch(version: u32) -> bool {
 pub fn is_switch_of_store(update: &[u8]) -> bool {
     marked_version(update) == Some(OF_STORE)
 }
+
+/// Whether an update in a log is the servers' own, which no state machine is given.
+#[must_use]
+pub fn is_marker(update: &[u8]) -> bool {
+    marked_version(update).is_some() && !is_switch_of_store(update)
+}

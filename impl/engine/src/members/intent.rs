@@ -67,11 +67,11 @@ impl Intent {
     #[must_use]
     pub fn after(&self, contacts: &Contacts) -> Vec<u8> {
         let encoded = if *self == Self::default() {
-            postcard::to_allocvec(contacts)
+            postcard::to_vec(contacts)
         } else if self.vacated.is_empty() {
-            postcard::to_allocvec(&(contacts, self))
+            postcard::to_vec(&(contacts, self))
         } else {
-            postcard::to_allocvec(&(contacts, self, self.vacated))
+            postcard::to_vec(&(contacts, self, self.vacated))
         };
         encoded.expect("contacts are plain data")
     }

@@ -3,22 +3,23 @@
 use std::io;
 
 use spec::{ConfigError, Slot};
-use thiserror::Error;
 
 use super::peers::fencing::FencedOff;
+use crate::error::{Error, ErrorKind};
 use crate::host::Diverged;
 use crate::reason::Reason;
 use crate::state_machine::NotASnapshot;
 use crate::storage::StorageError;
+use crate::storage::wal::LogError;
 
 /// A fatal server error.
-#[derive(Debug, Error)]
+#[derive(Debug, thiserror::Error)]
 pub enum Stopped {
     /// The disk failed.
     #[error(transparent)]
     Disk(#[from] StorageError),
-    /// The socket failed, or there is [another reason](Self::reason).
-    #[error("{}", Reason::message("the socket can no longer receive", .0))]
+    /// The socket failed.
+    #[error("the socket can no longer receive: {0}")]
     Network(#[from] io::Error),
     /// The state machine rejects a snapshot.
     #[error("the state machine rejects an intact snapshot: {0}. Start the program that wrote it")]
@@ -32,30 +33,13 @@ pub enum Stopped {
     /// This server has forgotten something that it promised or voted for.
     #[error(transparent)]
     FencedOff(#[from] FencedOff),
-}
-
-impl From<Reason> for Stopped {
-    fn from(reason: Reason) -> Self {
-        Self::Network(io::Error::other(reason))
-    }
-}
-
-impl Stopped {
-    /// Why, if none of the variants says so.
-    #[must_use]
-    pub fn reason(&self) -> Option<Reason> {
-        match self {
-            Self::Network(error) => Reason::within(error),
-            Self::Disk(StorageError::Failed(cause)) => {
-                cause.downcast_ref().copied().map(Reason::OtherCluster)
-            }
-            _ => None,
-        }
-    }
+    /// The data is of another cluster, or breaks an invariant.
+    #[error(transparent)]
+    Data(#[from] Reason),
 }
 
 /// Why a group cannot be started.
-#[derive(Debug, Error)]
+#[derive(Debug, thiserror::Error)]
 pub enum GroupError {
     /// The configuration is not a safe one.
     #[error(transparent)]
@@ -76,4 +60,33 @@ pub enum GroupError {
     /// The state machine rejects the snapshot.
     #[error("the state machine rejects an intact snapshot: {0}. Start the program that wrote it")]
     State(#[from] NotASnapshot),
+}
+
+impl From<Stopped> for Error {
+    fn from(error: Stopped) -> Self {
+        let kind = match &error {
+            Stopped::Data(reason) => return reason.clone().into(),
+            Stopped::Disk(StorageError::Failed(cause))
+                if matches!(cause.downcast_ref(), Some(LogError::Gone { .. })) =>
+            {
+                ErrorKind::RecoverNeeded
+            }
+            Stopped::Disk(_) => ErrorKind::Disk,
+            Stopped::Diverged(_) => ErrorKind::DamagedData,
+            Stopped::FencedOff(_) => ErrorKind::RecoverNeeded,
+            Stopped::Network(_) | Stopped::State(_) | Stopped::Group(_) => ErrorKind::Other,
+        };
+        Self::new(kind, error)
+    }
+}
+
+impl From<GroupError> for Error {
+    fn from(error: GroupError) -> Self {
+        let kind = match &error {
+            GroupError::Config(_) => ErrorKind::Invalid,
+            GroupError::Lost { .. } => ErrorKind::DamagedData,
+            GroupError::State(_) => ErrorKind::Other,
+        };
+        Self::new(kind, error)
+    }
 }

@@ -2,13 +2,10 @@
 
 use spec::{Epoch, Slot};
 
-/// The key-value store's hooks into a server, from [`StateMachine::extension`](super::StateMachine::extension). Every method has a
-/// default, and so will those that are added.
+/// The key-value store's hooks into a server, from [`StateMachine::extension`](super::StateMachine::extension).
 pub trait Extension {
-    /// Whether this result means that the update changed nothing and its client will retry, possibly elsewhere. Clients that
-    /// follow the log do not see such an update.
-    fn is_refusal(&self, result: &[u8]) -> bool {
-        let _ = result;
+    /// Whether the machine is the key-value store, which is given the switch as an update, and may found groups.
+    fn is_store(&self) -> bool {
         false
     }
 

@@ -197,7 +197,7 @@ impl Verdict {
     }
 
     /// Adds the paths on which nothing arrives. Those between voters that are up count: any of them may be needed once a server stops.
-    pub(crate) fn with_broken(self, paths: impl Iterator<Item = (ServerId, ServerId)>) -> Self {
+    pub fn with_broken(self, paths: impl Iterator<Item = (ServerId, ServerId)>) -> Self {
         let up = self.servers.without(self.down);
         Self {
             unheard: paths
@@ -214,14 +214,14 @@ impl Verdict {
     }
 
     /// Adds the members whose copy is disputed, or waits to be replaced.
-    pub(crate) fn with_doubted(self, doubted: ServerSet) -> Self {
+    pub fn with_doubted(self, doubted: ServerSet) -> Self {
         let has_none =
             self.finding == Finding::Works && self.servers.without(self.down).without(doubted).is_empty();
         Self { finding: if has_none { Finding::AllDoubted } else { self.finding }, doubted, ..self }
     }
 
     /// Adds the leader's word that writes wait for a catch-up.
-    pub(crate) fn with_writes_waiting(self) -> Self {
+    pub fn with_writes_waiting(self) -> Self {
         let finding = if self.finding == Finding::Works { Finding::AwaitsCatchUp } else { self.finding };
         Self { finding, ..self }
     }

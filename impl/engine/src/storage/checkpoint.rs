@@ -17,14 +17,12 @@ pub fn checkpoint(durable: &Durable<Payload>, slot: Slot) -> Vec<Record<Payload>
 }
 
 /// The initial snapshot of a group founded at run time, with an empty state machine.
-#[doc(hidden)]
 pub fn founded(foundation: &Foundation, machine: &impl StateMachine) -> Content {
     let (protocol, state) = (foundation.snapshot(), machine.snapshot().unwrap_or_default().into());
     Content { protocol, state, ..Content::default() }
 }
 
 /// Whether a group's records refer to a snapshot at `slot` or later.
-#[doc(hidden)]
 pub fn is_logged<'a>(slot: Slot, records: impl IntoIterator<Item = &'a Record<Payload>>) -> bool {
     records.into_iter().any(|record| matches!(record, Record::Snapshot(snapshot) if snapshot.slot >= slot))
 }
@@ -38,7 +36,6 @@ pub(crate) fn tombstone(epoch: &Epoch, applied: Slot, me: ServerId) -> Record<Pa
 }
 
 /// The tombstone among a group's records, if there is one.
-#[doc(hidden)]
 pub fn find_tombstone(records: &[Record<Payload>], me: ServerId) -> Option<(&Epoch, &Record<Payload>)> {
     records.iter().rev().find_map(|record| {
         let Record::Snapshot(Snapshot { slot, epoch: Some(epoch), .. }) = record else { return None };
@@ -98,7 +95,6 @@ pub(crate) fn start_of(
 
 /// Applies the records on top of a snapshot. None if they depend on a later snapshot: skipping it would treat votes in the slots
 /// that it covers as chosen.
-#[doc(hidden)]
 pub fn replay(snapshot: Option<Snapshot>, records: &[Record<Payload>]) -> Option<Durable<Payload>> {
     let mut context = None;
     let records = (1_u64..).zip(records).map(|(number, record)| {

@@ -46,7 +46,7 @@ impl Content {
     /// Serialises the content.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
-        postcard::to_allocvec(self).expect("a snapshot is plain data, and writing it to memory cannot fail")
+        postcard::to_vec(self).expect("a snapshot is plain data, and writing it to memory cannot fail")
     }
 
     /// Deserialises the content.

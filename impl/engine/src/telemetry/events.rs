@@ -264,7 +264,6 @@ impl Events {
         self.started
     }
 
-    #[doc(hidden)]
     pub fn note(&mut self, what: Event, now: LocalTime) {
         self.last += 1;
         if self.kept.len() == EVENTS_MAX {

@@ -131,10 +131,6 @@ impl Reachability {
         self.status.as_ref().zip(self.heard).filter(|_| self.hears || self.has_stopped())
     }
 
-    pub(crate) fn round_trip(&self) -> Option<Span> {
-        self.round_trip
-    }
-
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is from 0 to 100")]
     pub(crate) fn loss_percent(&self, now: LocalTime) -> u8 {
         self.heard.map_or(100, |heard| (100.0 * loss(self.came, now - heard)).round() as u8)

@@ -54,7 +54,6 @@ pub struct LatestReport {
 
 impl LatestReport {
     /// Publishes a report and any new events. Returns false if that would block.
-    #[doc(hidden)]
     pub fn publish(&self, report: Report, events: &Events) -> bool {
         let Ok(mut shown) = self.shown.try_lock() else { return false };
         let last = shown.events.back().map_or(0, |event| event.number);
@@ -68,7 +67,6 @@ impl LatestReport {
     }
 
     /// Publishes [`Self::disk_lacking`], for which a [`Report`] has no field.
-    #[doc(hidden)]
     pub fn set_disk_lacking(&self, bytes: u64) {
         self.disk_lacking.store(bytes, Ordering::Relaxed);
     }
@@ -79,7 +77,6 @@ impl LatestReport {
     }
 
     /// Publishes [`Self::announced`], unless that would block.
-    #[doc(hidden)]
     pub fn set_announced(&self, announced: &BTreeMap<ServerId, String>) {
         if let Ok(mut shown) = self.shown.try_lock() {
             shown.announced.clone_from(announced);
@@ -87,12 +84,12 @@ impl LatestReport {
     }
 
     /// The address that a peer has [announced](crate::server::Server::announce).
-    #[doc(hidden)]
     pub fn announced(&self, server: ServerId) -> Option<String> {
         self.lock().announced.get(&server).cloned()
     }
 
-    pub(crate) fn set_paths(&self, paths: &Paths, election_timeout: Span) {
+    /// Publishes a server's paths.
+    pub fn set_paths(&self, paths: &Paths, election_timeout: Span) {
         let fail_over =
             Span((election_timeout.0 - USUAL_ELECTION_TIMEOUT.0).max(0)).times(FAIL_OVER_TIMEOUTS);
         let extra = fail_over.0.saturating_add(paths.longest_round_trip().times(TRANSACTION_ROUND_TRIPS).0);
@@ -102,16 +99,17 @@ impl LatestReport {
         }
     }
 
-    pub(crate) fn paths(&self) -> Paths {
+    /// The paths between all servers, as one of them knows them.
+    pub fn paths(&self) -> Paths {
         self.lock().paths.clone()
     }
 
-    pub(crate) fn extra_wait(&self) -> Duration {
+    /// How much longer a request may take than on a local network with the default lease.
+    pub fn extra_wait(&self) -> Duration {
         Duration::from_nanos(self.extra_wait_ns.load(Ordering::Relaxed))
     }
 
     /// Ends publishing, and wakes all waiting readers.
-    #[doc(hidden)]
     pub fn close(&self) {
         let mut shown = self.lock();
         shown.is_over = true;

@@ -5,7 +5,7 @@ use std::hash::{Hash, Hasher};
 use std::mem::discriminant;
 
 use serde::{Deserialize, Serialize};
-use spec::{Command, Delivery, Effect, Message, Record, ServerId, Slot, Timer};
+use spec::{Delivery, Effect, Message, Record, ServerId, Slot, Timer};
 
 use crate::payload::Payload;
 
@@ -90,13 +90,6 @@ fn slot_of_delivery(delivery: &Delivery<Payload>) -> Slot {
         Delivery::Apply { slot, .. } | Delivery::Restore(slot) => *slot,
         _ => Slot::NONE,
     }
-}
-
-/// A hash for comparing commands between servers, stable across runs and machines.
-pub(super) fn hash(command: &Command<Payload>) -> u64 {
-    let mut hasher = Folding(0);
-    command.hash(&mut hasher);
-    hasher.0
 }
 
 /// Hashes eight bytes at a time. The standard library's hashers are slower, or differ between releases.

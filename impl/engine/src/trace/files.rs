@@ -166,9 +166,6 @@ pub enum Unreadable {
         "it is in format {0}, and this program reads formats {FORMAT_OLDEST} to {FORMAT}: use the version that wrote it"
     )]
     Format(u8),
-    /// Never returned, and kept for released programs. A file's format says how its handlers behaved, whichever release wrote it.
-    #[error("it was written by leasehold {0}, whose handlers may differ: verify it with that version")]
-    Version(String),
     /// The file is from a different cluster than the previous files.
     #[error("it is from cluster {found}, but earlier files are from cluster {expected}")]
     Cluster {
@@ -243,7 +240,7 @@ impl<'a> Frames<'a> {
         let is_origin =
             body.as_ptr() == self.file.as_ptr().wrapping_add(MAGIC.len() + 1 + FRAME_HEADER_BYTES);
         let read = if is_origin { shorten::read(body) } else { older_fields::read(self.format(), body) };
-        let (entry, rest) = read.map_err(|_| Unreadable::Damaged(self.at))?;
+        let (entry, rest) = read.ok_or(Unreadable::Damaged(self.at))?;
         *body = rest;
         Ok(Some(entry))
     }

@@ -4,12 +4,10 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
 
-use spec::{Command, LocalTime, ServerId, Slot, Span, View};
+use spec::{LocalTime, ServerId, Slot, Span, View};
 
-use super::deeds::hash;
 use super::rules::RulesOf;
 use crate::clock::{millis, to_millis};
-use crate::payload::Payload;
 
 /// How long two servers' leases may appear to overlap. They are compared by wall-clock time, which differs slightly between
 /// machines.
@@ -125,18 +123,11 @@ pub struct Judge {
 }
 
 /// Slots that differ only in their lowest byte. They are learnt consecutively, so they are stored together.
-type Page = [Option<(u64, ServerId)>; 256];
+type Page = [Option<(u32, ServerId)>; 256];
 
 impl Judge {
-    /// Records the command that a server learnt for a slot. Fails if it conflicts with an earlier one.
-    pub(super) fn learnt(
-        &mut self,
-        group: u16,
-        slot: Slot,
-        command: &Command<Payload>,
-        server: ServerId,
-    ) -> Result<(), Fault> {
-        let own = hash(command);
+    /// Records the hash of the command that a server learnt for a slot. Fails if it conflicts with an earlier one.
+    pub(super) fn learnt(&mut self, group: u16, slot: Slot, own: u32, server: ServerId) -> Result<(), Fault> {
         let page = self.chosen.entry((group, slot.0 >> 8)).or_insert_with(|| Box::new([None; 256]));
         let &mut (chosen, first) = page[usize::from(slot.0.to_le_bytes()[0])].get_or_insert((own, server));
         if chosen == own {
@@ -144,7 +135,7 @@ impl Judge {
         }
         Err(Fault {
             expected: format!("in slot {slot} of group {group} the command that server {first} has there"),
-            happened: format!("this server considers another one chosen: {command:?}"),
+            happened: "this server considers another one chosen".into(),
         })
     }
 

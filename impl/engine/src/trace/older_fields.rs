@@ -15,7 +15,7 @@ const NONE: u8 = 0;
 const TRUE: u8 = 1;
 
 /// Returns the first entry of `bytes` and the remaining bytes.
-pub(super) fn read<T: DeserializeOwned>(format: u8, bytes: &[u8]) -> postcard::Result<(T, &[u8])> {
+pub(super) fn read<T: DeserializeOwned>(format: u8, bytes: &[u8]) -> Option<(T, &[u8])> {
     let (fields, behind): (&[u8], _) = match (bytes, format) {
         ([START, start @ ..], ..=13) => (&[TRUE], shorten::read::<(u16, LocalTime)>(start)?.1),
         ([STATE, state @ ..], ..=11) => (&[NONE, TRUE], shorten::read::<u16>(state)?.1),
@@ -24,7 +24,7 @@ pub(super) fn read<T: DeserializeOwned>(format: u8, bytes: &[u8]) -> postcard::R
     };
     let widened = [&bytes[..bytes.len() - behind.len()], fields, behind].concat();
     let (entry, rest) = shorten::read(&widened)?;
-    Ok((entry, &bytes[bytes.len() - rest.len()..]))
+    Some((entry, &bytes[bytes.len() - rest.len()..]))
 }
 
 #[cfg(test)]

@@ -3,11 +3,13 @@
 use std::borrow::Cow;
 use std::io;
 
+use litemap::LiteMap;
 use serde::Serialize;
 use spec::internal::{Batch, MessageBatch};
 use spec::{Config, Delivery, Durable, Input, LocalTime, Message, Record, ServerId, Slot, Span, Timer};
 
 use super::deeds::{Deed, Deeds};
+use super::facts::{Fact, HANDLERS, Witness};
 use super::files::{FRAME_HEADER_BYTES, Out, preamble, seal};
 use super::{Entry, Origin, Start, State, Time, shorten};
 use crate::clock::millis;
@@ -37,6 +39,9 @@ pub(crate) struct Recorder {
     number: u64,
     /// Room for a header, and the entries that are not written yet.
     frame: Vec<u8>,
+    /// Room for a header, and the facts that are not written yet.
+    facts: Vec<u8>,
+    witnesses: LiteMap<u16, Witness>,
     /// The current file's size, and the size at which it is rotated.
     file_bytes: usize,
     file_ends: usize,
@@ -66,6 +71,8 @@ impl Recorder {
             origin,
             number: 0,
             frame: vec![0; FRAME_HEADER_BYTES],
+            facts: vec![0; FRAME_HEADER_BYTES],
+            witnesses: LiteMap::new(),
             file_bytes: 0,
             written: LocalTime(i64::MIN),
             latest: LocalTime(0),
@@ -89,6 +96,7 @@ impl Recorder {
         self.note_failure(begun);
         self.file_bytes = 0;
         self.encode(&(self.origin.clone(), self.number));
+        self.encode(&Entry::Handlers(HANDLERS));
         self.number += 1;
     }
 
@@ -107,6 +115,16 @@ impl Recorder {
         self.encode(entry);
     }
 
+    fn tell(&mut self, fact: Fact) {
+        shorten::write(&Entry::Fact(fact), &mut self.facts);
+    }
+
+    /// Records the facts that a call of a group's handlers has brought about.
+    pub(crate) fn look_at(&mut self, group: u16, replica: &Replica, now: LocalTime) {
+        let witness = self.witnesses.entry(group).or_default();
+        witness.look_at(group, replica, now, |fact| shorten::write(&Entry::Fact(fact), &mut self.facts));
+    }
+
     #[inline(always)]
     fn note_deeds(&mut self) {
         let done = std::mem::take(&mut self.done);
@@ -120,16 +138,21 @@ impl Recorder {
 
     /// Flushes buffered entries to the operating system, so that they survive if this process is killed.
     fn write(&mut self) {
-        if self.frame.len() == FRAME_HEADER_BYTES {
-            return;
+        for frame in [&mut self.frame, &mut self.facts] {
+            if frame.len() == FRAME_HEADER_BYTES {
+                frame.clear();
+            } else {
+                seal(frame);
+            }
         }
-        seal(&mut self.frame);
-        if !self.ended {
+        self.frame.append(&mut self.facts);
+        self.facts.resize(FRAME_HEADER_BYTES, 0);
+        if !self.ended && !self.frame.is_empty() {
             let written = self.out.write(&self.frame);
             self.note_failure(written);
         }
         self.file_bytes += self.frame.len();
-        self.frame.truncate(FRAME_HEADER_BYTES);
+        self.frame.resize(FRAME_HEADER_BYTES, 0);
         self.frame.shrink_to(2 * FRAME_BYTES);
     }
 
@@ -156,6 +179,7 @@ impl Recorder {
     pub(crate) fn clocks(&mut self, (now, wall): (LocalTime, i64)) {
         (self.written, self.latest) = (now, now);
         self.note(&Entry::Clock { now, wall });
+        self.tell(Fact::Clock { now, wall });
         self.write();
     }
 
@@ -182,6 +206,9 @@ impl Recorder {
         timers: Vec<(Timer, LocalTime)>,
         logged: Slot,
     ) {
+        if let Some(witness) = self.witnesses.get(&group) {
+            self.tell(witness.repeat(group, self.latest));
+        }
         let replica = Cow::Borrowed(replica);
         self.note(&Entry::State(Box::new(State { group, replica, timers, logged })));
     }
@@ -200,6 +227,8 @@ impl Recorder {
 
     pub(crate) fn left(&mut self, group: u16) {
         self.note(&Entry::Left { group });
+        self.tell(Fact::Left { group });
+        self.witnesses.remove(&group);
     }
 
     /// Notes the arrival time of a potential input.
@@ -236,6 +265,9 @@ impl Recorder {
 
     pub(crate) fn input(&mut self, group: u16, now: LocalTime, input: &Input<Payload>) {
         self.note_deeds();
+        if let Input::Receive { message: Message::Release { view }, .. } = *input {
+            self.tell(Fact::Released { group, now, view });
+        }
         let is_own = matches!(input, Input::Receive { from, .. } if *from == self.origin.server);
         if is_own && now == self.latest && self.arrived <= now {
             return self.frame.extend_from_slice(&OWN_AT_SAME_TIME);

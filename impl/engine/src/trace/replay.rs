@@ -11,11 +11,12 @@ use litemap::LiteMap;
 use spec::internal::input_kinds::{InputKind, PATIENT_RENEWAL, kind_of};
 use spec::internal::{Batch, step_batch, step_reads, timeouts};
 use spec::{
-    Command, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Record, Role, ServerId, Slot,
-    Span, Timer, When,
+    Command, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Record, ServerId, Slot, Span,
+    Timer, When,
 };
 
 use super::deeds::{Deed, Deeds};
+use super::facts::{Fact, Witness};
 use super::files::FORMAT;
 use super::format_6;
 use super::judge::{Clocks, Fault, Judge, Lease};
@@ -49,6 +50,8 @@ pub type Disk = BTreeMap<u16, Durable<Payload>>;
 pub struct ServerRun {
     server: ServerId,
     groups: LiteMap<u16, Group>,
+    /// The running lease of each group.
+    leases: LiteMap<u16, Lease>,
     /// Effects due before the next input.
     pub due: VecDeque<(u16, Effect<Payload>)>,
     /// Held messages, each with the number of records that must be durable first.
@@ -93,16 +96,13 @@ struct Group {
     deliveries: VecDeque<Delivery<Payload>>,
     /// A lower bound on the state on disk.
     disk: Durable<Payload>,
-    /// The last chosen slot reported to the judge.
-    judged: Slot,
-    lease: Option<Lease>,
+    witness: Witness,
 }
 
 impl Group {
     fn new(replica: Replica, now: LocalTime, logged: Slot) -> Self {
-        let (disk, judged) = (replica.durable().clone(), replica.history().base());
-        let (timers, deliveries) = (BTreeMap::new(), VecDeque::new());
-        Self { replica, now, timers, logged, deliveries, disk, judged, lease: None }
+        let (disk, timers, deliveries) = (replica.durable().clone(), BTreeMap::new(), VecDeque::new());
+        Self { replica, now, timers, logged, deliveries, disk, witness: Witness::default() }
     }
 }
 
@@ -112,6 +112,7 @@ impl ServerRun {
         Self {
             server,
             groups: LiteMap::new(),
+            leases: LiteMap::new(),
             due: VecDeque::new(),
             waiting: VecDeque::new(),
             own: VecDeque::new(),
@@ -133,12 +134,8 @@ impl ServerRun {
     }
 
     /// Ends the run and returns the state that the disk must hold.
-    pub(super) fn end(mut self, judge: &mut Judge) -> Disk {
-        for (_, group) in &mut self.groups {
-            if let Some(lease) = group.lease.take() {
-                judge.held_to_the_end(self.server, &lease, &self.clocks);
-            }
-        }
+    pub(super) fn end(self, judge: &mut Judge) -> Disk {
+        self.leases.values().for_each(|lease| judge.held_to_the_end(self.server, lease, &self.clocks));
         if self.synced < self.known_from {
             return Disk::new();
         }
@@ -148,11 +145,8 @@ impl ServerRun {
     /// Replays the next entry.
     pub fn take(&mut self, entry: Entry<'_>, judge: &mut Judge) -> Result<(), Fault> {
         match entry {
-            Entry::Clock { now, wall } => {
-                self.latest = now;
-                self.clocks.note(now, wall);
-                Ok(())
-            }
+            Entry::Clock { now, wall } => self.report(Fact::Clock { now, wall }, judge),
+            Entry::Handlers(_) | Entry::Fact(_) => Ok(()), // A replay derives the facts anew.
             Entry::Start(start) => self.start(*start, judge),
             Entry::Resume { appended, synced } => self.resume(appended, synced),
             Entry::State(state) => self.adopt(*state, judge),
@@ -177,10 +171,8 @@ impl ServerRun {
                 self.input(series.group, Time { since: Span::ZERO, early: Span::ZERO }, input, judge)
             }
             Entry::Left { group } => {
-                if let Some(lease) = self.groups.remove(&group).and_then(|group| group.lease) {
-                    judge.held(self.server, &lease, &self.clocks);
-                }
-                Ok(())
+                self.groups.remove(&group);
+                self.report(Fact::Left { group }, judge)
             }
             Entry::Own { time } => {
                 while self.own.front().is_some_and(|(group, _)| !self.groups.contains_key(group)) {
@@ -381,34 +373,37 @@ impl ServerRun {
     /// Reports newly chosen slots and lease changes to the judge.
     fn look_at(&mut self, id: u16, now: LocalTime, judge: &mut Judge) -> Result<(), Fault> {
         let Some(group) = self.groups.get_mut(&id) else { return Ok(()) };
-        let history = group.replica.history();
-        let committed = history.committed();
-        if group.judged < committed {
-            for slot in (group.judged.max(history.base()).0 + 1..=committed.0).map(Slot) {
-                if let Some(command) = history.committed_command(slot) {
-                    judge.learnt(id, slot, command, self.server)?;
+        let mut facts = Vec::new();
+        group.witness.look_at(id, &group.replica, now, |fact| facts.push(fact));
+        facts.into_iter().try_for_each(|fact| self.report(fact, judge))
+    }
+
+    /// Passes a recorded or derived fact on to the judge.
+    pub(super) fn report(&mut self, fact: Fact, judge: &mut Judge) -> Result<(), Fault> {
+        match fact {
+            Fact::Clock { now, wall } => {
+                self.latest = now;
+                self.clocks.note(now, wall);
+            }
+            Fact::Chosen { group, slot, hash } => judge.learnt(group, slot, hash, self.server)?,
+            Fact::Lease { group, now, holds } => match (self.leases.get_mut(&group), holds) {
+                (Some(lease), Some((view, until))) if lease.view == view && now <= lease.until => {
+                    lease.until = until;
                 }
-            }
-            group.judged = committed;
-        }
-        let holds = match group.replica.role() {
-            Role::Leading(leading) if group.replica.holds_lease(now) => {
-                leading.lease.until.map(|until| (leading.view, until))
-            }
-            _ => None,
-        };
-        match (&mut group.lease, holds) {
-            (None, None) => {}
-            (Some(lease), Some((view, until))) if lease.view == view && now <= lease.until => {
-                lease.until = until;
-            }
-            (lease, _) => {
-                if let Some(mut over) = lease.take() {
-                    over.until = over.until.min(now);
-                    judge.held(self.server, &over, &self.clocks);
+                _ => {
+                    if let Some(over) = self.leases.remove(&group) {
+                        judge.held(self.server, &Lease { until: over.until.min(now), ..over }, &self.clocks);
+                    }
+                    if let Some((view, until)) = holds {
+                        self.leases.insert(group, Lease { group, rules: self.rules, view, from: now, until });
+                    }
                 }
-                *lease =
-                    holds.map(|(view, until)| Lease { group: id, rules: self.rules, view, from: now, until });
+            },
+            Fact::Released { group, now, view } => judge.released(group, view, self.clocks.wall(now)),
+            Fact::Left { group } => {
+                if let Some(lease) = self.leases.remove(&group) {
+                    judge.held(self.server, &lease, &self.clocks);
+                }
             }
         }
         Ok(())

@@ -1,12 +1,12 @@
 //! The rules under which a trace is replayed: those that the handlers followed in the release that wrote its format.
 //!
-//! The format rises whenever the handlers' behaviour changes. Formats 6 to 9 have the same encoding: 0.1.1 wrote 6, 0.1.2 wrote 7,
-//! and 0.1.3 wrote 8. So have 10, which 0.1.4 wrote, and 11, which 0.1.5 wrote; and 12, which 0.1.6 wrote, and 13, which
-//! 0.1.7 wrote. From format 14 on, a server's configuration says whether it reads by lease.
+//! Up to 13, the format rose whenever the handlers' behaviour changed. 0.1.1 wrote 6, 0.1.2 wrote 7, 0.1.3 wrote 8, 0.1.4 wrote 10,
+//! 0.1.5 wrote 11, 0.1.6 wrote 12, and 0.1.7 wrote 13. This table is complete: from format 14 on, a trace of other handlers is
+//! judged by its [facts](super::facts), and is not replayed.
 
 use serde::{Deserialize, Serialize};
-use spec::internal::Fix;
-use spec::{Config, Paxos, Rules, Slot, Span, View};
+use spec::rules::Mistake;
+use spec::{Config, Paxos, Rules, Slot, Span};
 
 use crate::handlers;
 use crate::payload::Payload;
@@ -17,37 +17,27 @@ pub(super) struct RulesOf {
     pub(super) format: u8,
 }
 
-// For each fix, and each rule that has changed: the last format with the old answer, and that answer.
+// For each mistake, and each rule that has changed: the last format with the old answer, and that answer.
 impl Rules for RulesOf {
-    fn lacks(&self, fix: Fix) -> bool {
-        self.format
-            <= match fix {
-                Fix::ConfirmedReadAsksNoRound | Fix::EachLaterLeaderIsAsked | Fix::CommitMarkMakesRoom => 12,
-            }
-    }
-
-    fn says_it_hears(&self, has_part: bool, answers_part: bool) -> bool {
-        if self.format <= 7 { has_part } else { Paxos.says_it_hears(has_part, answers_part) }
-    }
-
-    fn view_to_exceed(&self, epoch: Slot, promised: View, seen: View) -> View {
-        if self.format <= 7 { seen } else { Paxos.view_to_exceed(epoch, promised, seen) }
-    }
-
-    fn recovery_awaits_epoch(&self, heard_of: bool, promised: bool) -> bool {
-        if self.format <= 7 { heard_of } else { Paxos.recovery_awaits_epoch(heard_of, promised) }
-    }
-
-    fn asks_unknown_voter(&self) -> bool {
-        if self.format <= 7 { false } else { Paxos.asks_unknown_voter() }
-    }
-
-    fn asks_after_snapshot(&self) -> bool {
-        if self.format <= 7 { false } else { Paxos.asks_after_snapshot() }
-    }
-
-    fn asks_for_next_piece(&self, has_ended_epoch: bool) -> bool {
-        self.format <= 7 || Paxos.asks_for_next_piece(has_ended_epoch)
+    fn has(&self, mistake: Mistake) -> bool {
+        let last_format = match mistake {
+            Mistake::DeafCandidateHears
+            | Mistake::ViewBelowOwnPromise
+            | Mistake::RecoveryAwaitsHearsay
+            | Mistake::UnknownVoterIgnored
+            | Mistake::SnapshotsForEver
+            | Mistake::PiecesAcrossEpochs => 7,
+            Mistake::RepairedWithoutTimer | Mistake::RepairNeverEnds | Mistake::NeverAsksBack => 8,
+            Mistake::RequestUnderSnapshot | Mistake::ReadsAwaitLaterSlots => 10,
+            Mistake::LearntChangeOverlooked
+            | Mistake::BackoffDespiteValues
+            | Mistake::ChosenValuesTakeRoom
+            | Mistake::SecondRefusalUnseats
+            | Mistake::DoubtUnseats
+            | Mistake::GrantsKept => 11,
+            Mistake::ConfirmedReadAsksAgain | Mistake::LowerLeaderNotAsked | Mistake::MarkMakesNoRoom => 12,
+        };
+        self.format <= last_format
     }
 
     fn may_attempt(&self, eligible: bool, after_snapshot: bool) -> bool {
@@ -62,18 +52,6 @@ impl Rules for RulesOf {
         self.lease_may_outlive_epoch() || Paxos.lease_is_exclusive(epoch_may_be_over)
     }
 
-    fn repairs_alone(&self) -> bool {
-        if self.format <= 8 { false } else { Paxos.repairs_alone() }
-    }
-
-    fn recovery_ends_repair(&self) -> bool {
-        if self.format <= 8 { false } else { Paxos.recovery_ends_repair() }
-    }
-
-    fn asks_back(&self) -> bool {
-        if self.format <= 8 { false } else { Paxos.asks_back() }
-    }
-
     fn epoch_of_recovery(&self, epoch: Slot) -> Slot {
         if self.format <= 8 { Slot::NONE } else { Paxos.epoch_of_recovery(epoch) }
     }
@@ -86,40 +64,8 @@ impl Rules for RulesOf {
         if self.format <= 8 { granted } else { Paxos.term_to_report(granted, configured) }
     }
 
-    fn proposes_again_after_snapshot(&self) -> bool {
-        self.format > 10 && Paxos.proposes_again_after_snapshot()
-    }
-
-    fn reads_await_later_slots(&self) -> bool {
-        self.format <= 10 || Paxos.reads_await_later_slots()
-    }
-
     fn renewals_per_term(&self, config: &Config) -> u64 {
         if self.format <= 10 { 3 } else { Paxos.renewals_per_term(config) }
-    }
-
-    fn applies_slots_learnt_ahead(&self) -> bool {
-        self.format > 11 && Paxos.applies_slots_learnt_ahead()
-    }
-
-    fn asks_after_values(&self) -> bool {
-        self.format > 11 && Paxos.asks_after_values()
-    }
-
-    fn chosen_values_take_room(&self) -> bool {
-        self.format <= 11 || Paxos.chosen_values_take_room()
-    }
-
-    fn grants_bind_across_views(&self) -> bool {
-        self.format > 11 && Paxos.grants_bind_across_views()
-    }
-
-    fn grants_bind_despite_doubts(&self) -> bool {
-        self.format > 11 && Paxos.grants_bind_despite_doubts()
-    }
-
-    fn releases_when_giving_way(&self) -> bool {
-        self.format > 11 && Paxos.releases_when_giving_way()
     }
 }
 
@@ -143,7 +89,7 @@ impl RulesOf {
 mod tests {
     use spec::{
         Change, Command, DiskLoss, Durable, Effect, Effects, Input, LocalTime, Membership, Message, Record,
-        ServerId, SessionId, Timer, Update,
+        ServerId, SessionId, Timer, Update, View,
     };
 
     use super::*;

@@ -3,8 +3,10 @@
 //! Client values make up most of a server's input. The handlers only copy them, compare them and read their length, so they
 //! behave the same on shortened values. Servers check among themselves at run time that they hold the same values.
 
+use std::convert::Infallible;
+
 use leasehold_transport::MESSAGE_BYTES_MAX;
-use postcard::{Deserializer, Error, Result, de_flavors, ser_flavors, serialize_with_flavor};
+use postcard::{Deserializer, UnexpectedEnd, de_flavors, ser_flavors, serialize_with_flavor};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -19,25 +21,28 @@ pub fn write(value: &impl Serialize, to: &mut Vec<u8>) {
 }
 
 /// Returns a value and the remaining bytes.
-pub(super) fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, &[u8])> {
-    let mut deserializer = Deserializer::from_flavor(Lengthening { rest: bytes, long: Vec::new() });
-    let value = T::deserialize(&mut deserializer)?;
-    Ok((value, deserializer.finalize()?))
+pub(super) fn read<T: DeserializeOwned>(bytes: &[u8]) -> Option<(T, &[u8])> {
+    let long = boxcar::Vec::new();
+    let mut deserializer = Deserializer::from_flavor(Lengthening { rest: bytes, long: &long });
+    let value = T::deserialize(&mut deserializer).ok()?;
+    Some((value, &bytes[bytes.len() - deserializer.finalize().ok()?..]))
 }
 
 struct Shortening<'a>(&'a mut Vec<u8>);
 
 impl ser_flavors::Flavor for Shortening<'_> {
     type Output = ();
+    type PushError = Infallible;
+    type FinalizeError = Infallible;
 
     #[inline]
-    fn try_push(&mut self, byte: u8) -> Result<()> {
+    fn try_push(&mut self, byte: u8) -> Result<(), Infallible> {
         self.0.push(byte);
         Ok(())
     }
 
     #[inline(always)]
-    fn try_extend(&mut self, bytes: &[u8]) -> Result<()> {
+    fn try_extend(&mut self, bytes: &[u8]) -> Result<(), Infallible> {
         match *bytes {
             // Most writes are small numbers, for which a `memcpy` call would dominate the cost.
             [a] => self.0.push(a),
@@ -53,51 +58,41 @@ impl ser_flavors::Flavor for Shortening<'_> {
         Ok(())
     }
 
-    fn finalize(self) -> Result<()> {
+    fn finalize(self) -> Result<(), Infallible> {
         Ok(())
     }
 }
 
 struct Lengthening<'de> {
     rest: &'de [u8],
-    /// The latest long string, with zeros for the omitted bytes.
-    long: Vec<u8>,
+    /// The long strings, with zeros for the omitted bytes.
+    long: &'de boxcar::Vec<Vec<u8>>,
 }
 
 impl<'de> de_flavors::Flavor<'de> for Lengthening<'de> {
-    type Remainder = &'de [u8];
-    type Source = &'de [u8];
+    /// How many bytes are left.
+    type Remainder = usize;
+    type PopError = UnexpectedEnd;
+    type FinalizeError = Infallible;
 
-    fn pop(&mut self) -> Result<u8> {
-        self.try_take_n(1).map(|byte| byte[0])
+    fn pop(&mut self) -> Result<u8, UnexpectedEnd> {
+        self.rest.split_off_first().copied().ok_or(UnexpectedEnd)
     }
 
-    fn try_take_n(&mut self, bytes: usize) -> Result<&'de [u8]> {
-        let (taken, rest) = self.rest.split_at_checked(bytes).ok_or(Error::DeserializeUnexpectedEnd)?;
-        self.rest = rest;
-        Ok(taken)
-    }
-
-    fn try_take_n_temp<'a>(&'a mut self, bytes: usize) -> Result<&'a [u8]>
-    where
-        'de: 'a,
-    {
+    fn try_take_n(&mut self, bytes: usize) -> Result<&'de [u8], UnexpectedEnd> {
         if bytes < LONG_BYTES {
-            return self.try_take_n(bytes);
+            return self.rest.split_off(..bytes).ok_or(UnexpectedEnd);
         }
-        if bytes > MESSAGE_BYTES_MAX {
-            return Err(Error::DeserializeBadEncoding);
-        }
-        let (begin, end) = self.try_take_n(2 * END_BYTES)?.split_at(END_BYTES);
-        self.long.clear();
-        self.long.extend_from_slice(begin);
-        self.long.resize(bytes - END_BYTES, 0);
-        self.long.extend_from_slice(end);
-        Ok(&self.long)
+        let ends = self.rest.split_off(..2 * END_BYTES).filter(|_| bytes <= MESSAGE_BYTES_MAX);
+        let (begin, end) = ends.ok_or(UnexpectedEnd)?.split_at(END_BYTES);
+        let mut string = vec![0; bytes];
+        string[..END_BYTES].copy_from_slice(begin);
+        string[bytes - END_BYTES..].copy_from_slice(end);
+        Ok(&self.long[self.long.push(string)])
     }
 
-    fn finalize(self) -> Result<&'de [u8]> {
-        Ok(self.rest)
+    fn finalize(self) -> Result<usize, Infallible> {
+        Ok(self.rest.len())
     }
 }
 
@@ -128,8 +123,8 @@ mod tests {
 
     #[test]
     fn a_value_that_claims_more_than_any_message_has_is_refused() {
-        let mut bytes = postcard::to_allocvec(&u64::MAX).unwrap();
+        let mut bytes = postcard::to_vec(&u64::MAX).unwrap();
         bytes.extend([0; 100]);
-        assert!(read::<Payload>(&bytes).is_err());
+        assert!(read::<Payload>(&bytes).is_none());
     }
 }

@@ -7,6 +7,7 @@ use litemap::LiteMap;
 use spec::ServerId;
 use spec::internal::input_kinds::InputKind;
 
+use super::facts::{self, Fact};
 use super::files::Frames;
 use super::judge::{Fault, Judge};
 use super::replay::{Disk, ServerRun, words};
@@ -20,7 +21,8 @@ pub struct Verifier {
     judge: Judge,
     servers: LiteMap<ServerId, Server>,
     verdict: Verdict,
-    pub(crate) input_kinds: foldhash::HashSet<InputKind>,
+    /// The kinds of input in the traces that were read.
+    pub input_kinds: foldhash::HashSet<InputKind>,
 }
 
 /// How far a server's trace was replayed.
@@ -51,6 +53,8 @@ pub struct Verdict {
     pub slots: usize,
     /// The number of lease acquisitions.
     pub leases: usize,
+    /// The number of files of other handlers. Only their chosen values and leases were judged.
+    pub not_replayed: usize,
     /// Gaps where files are missing, each named by the first file after it.
     pub gaps: Vec<String>,
     /// The first violation at each server, and the first between servers.
@@ -93,9 +97,10 @@ impl Verifier {
         let server = servers.entry(id).or_insert(server);
         server.next = number + 1;
         server.replay.rules = RulesOf { format: frames.format() };
-        let mut inputs = 0;
+        let (mut inputs, mut is_replayed) = (0, true);
         loop {
             while !server.has_failed
+                && (is_replayed || body.first().is_some_and(|tag| facts::TAGS.contains(tag)))
                 && let Some(entry) = frames.entry::<Entry<'_>>(&mut body)?
             {
                 match entry {
@@ -103,7 +108,12 @@ impl Verifier {
                         inputs += 1;
                         verdict.inputs += 1;
                     }
-                    Entry::Clock { wall, .. } => {
+                    Entry::Handlers(revision) if revision != facts::HANDLERS => {
+                        is_replayed = false;
+                        verdict.not_replayed += 1;
+                    }
+                    Entry::Fact(_) if is_replayed => continue,
+                    Entry::Clock { wall, .. } | Entry::Fact(Fact::Clock { wall, .. }) => {
                         let (first, last) = server.walls.unwrap_or((wall, wall));
                         server.walls = Some((first, last.max(wall)));
                         if number == 0 && server.replay.clocks.is_empty() {
@@ -132,7 +142,9 @@ impl Verifier {
         self.end_excusing(&|_| false)
     }
 
-    pub(crate) fn end_excusing(self, may_overlap: &dyn Fn(Range<i64>) -> bool) -> Verdict {
+    /// The verdict, for a caller that knows when clocks were wrong. `may_overlap` is given the wall-clock times between which two
+    /// leases overlap.
+    pub fn end_excusing(self, may_overlap: &dyn Fn(Range<i64>) -> bool) -> Verdict {
         let Self { mut judge, servers, mut verdict, .. } = self;
         verdict.servers = servers.len();
         let walls = servers.values().filter_map(|server| server.walls);
@@ -154,8 +166,11 @@ impl Server {
     }
 }
 
-/// Replays an entry. A failed assertion in a handler is reported like any other fault.
+/// Judges a fact, or replays another entry. A failed assertion in a handler is reported like any other fault.
 fn take(replay: &mut ServerRun, entry: Entry<'_>, judge: &mut Judge) -> Result<(), Fault> {
+    if let Entry::Fact(fact) = entry {
+        return replay.report(fact, judge);
+    }
     catch_unwind(AssertUnwindSafe(|| replay.take(entry, judge))).unwrap_or_else(|_| {
         Err(Fault {
             expected: "an input that the handlers can process".into(),
@@ -174,7 +189,7 @@ fn violation(
     let ServerRun { given, latest, clocks, .. } = &server.replay;
     let (input, wall) = match given {
         Some((group, input)) => (format!("group {group}: {}", words(input)), clocks.wall(*latest)),
-        None => ("the start, before any input".into(), server.walls.map_or(0, |(_, last)| last)),
+        None => ("none was replayed so far".into(), server.walls.map_or(0, |(_, last)| last)),
     };
     Violation { server: id, file: name.into(), inputs, wall, input, expected, happened }
 }

@@ -3,18 +3,13 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use leasehold_engine::host::NodeError;
-
-use crate::data::BeginError;
-use crate::refound::RefoundError;
+use leasehold_engine::error::{Error, ErrorKind};
 
 /// Why a backup was not made, or not restored.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum Error {
+pub(super) enum BackupError {
     /// The file cannot be written or read.
     #[error("backup {}: {source}", path.display())]
-    #[non_exhaustive]
     File {
         /// The file.
         path: PathBuf,
@@ -23,7 +18,6 @@ pub enum Error {
     },
     /// The backup is whole, but this server cannot begin with it.
     #[error("backup {}: {why}. Nothing was changed", path.display())]
-    #[non_exhaustive]
     Unfit {
         /// The file.
         path: PathBuf,
@@ -50,19 +44,24 @@ pub enum Error {
     /// The state machine itself has asked for a backup.
     #[error("a state machine would wait for itself if it made its own backup: make it from another thread")]
     FromMachine,
-    /// The node gave no snapshot.
-    #[error(transparent)]
-    Node(#[from] NodeError),
-    /// The surviving disks cannot be used.
-    #[error(transparent)]
-    Disks(#[from] RefoundError),
-    /// The new data directory cannot be initialised.
-    #[error(transparent)]
-    Directory(#[from] BeginError),
 }
 
-impl Error {
+impl BackupError {
     pub(super) fn file(path: &Path) -> impl FnOnce(io::Error) -> Self {
         move |source| Self::File { path: path.into(), source }
+    }
+}
+
+impl From<BackupError> for Error {
+    fn from(error: BackupError) -> Self {
+        let kind = match &error {
+            BackupError::File { source, .. } if source.kind() == io::ErrorKind::InvalidData => {
+                ErrorKind::DamagedData
+            }
+            BackupError::File { .. } => ErrorKind::Disk,
+            BackupError::NoMember(_) => ErrorKind::Removed,
+            _ => ErrorKind::Invalid,
+        };
+        Self::new(kind, error)
     }
 }

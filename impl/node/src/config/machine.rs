@@ -4,8 +4,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use leasehold_engine::names::Address;
-use leasehold_transport::internal::{SEND_BUFFER_BYTES, send_buffer_bytes};
-use leasehold_transport::{MESSAGE_BYTES_MAX, Udp};
+use leasehold_transport::{MESSAGE_BYTES_MAX, SEND_BUFFER_BYTES, Udp, send_buffer_bytes};
 use rustix::fs::{Access, access};
 
 use super::{NodeConfig, Warning};

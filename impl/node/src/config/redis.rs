@@ -95,16 +95,7 @@ impl RedisClient {
 
 fn hash<'de, D: Deserializer<'de>>(deserializer: D) -> Result<[u8; SHA256_OUTPUT_LEN], D::Error> {
     let text = String::deserialize(deserializer)?;
-    let mut hash = [0; SHA256_OUTPUT_LEN];
-    let is_hex = text.len() == 2 * hash.len() && text.bytes().all(|digit| digit.is_ascii_hexdigit());
-    if !is_hex {
-        return Err(D::Error::custom(
-            "a SHA-256 has 64 hexadecimal digits; `printf %s PASSWORD | sha256sum` prints it",
-        ));
-    }
-    for (byte, digits) in hash.iter_mut().zip(text.as_bytes().chunks(2)) {
-        let digits = std::str::from_utf8(digits).map_err(D::Error::custom)?;
-        *byte = u8::from_str_radix(digits, 16).map_err(D::Error::custom)?;
-    }
-    Ok(hash)
+    const_hex::decode_to_array(text).map_err(|_| {
+        D::Error::custom("a SHA-256 has 64 hexadecimal digits; `printf %s PASSWORD | sha256sum` prints it")
+    })
 }

@@ -4,19 +4,19 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
+use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::names::Address;
 use leasehold_transport::{
     ClientKeys, Credentials, KeyFileError, PrivateKey, PublicKey, Secret, one_or_more,
 };
 use serde::de::{self, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
-use thiserror::Error;
 
 /// Keys that one peer may have at once: an old and a new one.
 const KEYS_MAX: usize = 2;
 
 /// Why a network cannot be secured, or must not be left insecure.
-#[derive(Debug, Error)]
+#[derive(Debug, thiserror::Error)]
 pub enum SecurityError {
     /// A file cannot be used.
     #[error(transparent)]
@@ -197,5 +197,11 @@ impl Security<'_> {
             }
         }
         Ok(())
+    }
+}
+
+impl From<SecurityError> for Error {
+    fn from(error: SecurityError) -> Self {
+        Self::new(ErrorKind::Invalid, error)
     }
 }

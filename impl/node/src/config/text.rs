@@ -1,29 +1,13 @@
 //! The text of a configuration file as editors save it: says what is wrong where the parser's own message would mislead.
 
-use std::io;
 use std::path::{Component, Path};
 
-use leasehold_engine::internal::{TEXT_BYTES_MAX, excerpt, read_file};
+use leasehold_engine::input::excerpt;
 use serde::de::Error as _;
 
 /// A parser's error is shortened from this length on. The list of all settings fits.
 const ERROR_BYTES_MAX: usize = 1200;
 const PATH_BYTES_MAX: usize = 4096;
-
-/// The text of a file, which TOML requires to be UTF-8.
-pub(super) fn read(path: &Path) -> io::Result<String> {
-    let refuse =
-        |cause: String| io::Error::new(io::ErrorKind::InvalidData, format!("{cause}: save it as UTF-8"));
-    let bytes = read_file(path, TEXT_BYTES_MAX)?;
-    if let [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] | [0, 1..=0x7F, ..] | [1..=0x7F, 0, ..] = bytes[..] {
-        return Err(refuse("the file is in UTF-16".into()));
-    }
-    String::from_utf8(bytes).map_err(|error| {
-        let before = &error.as_bytes()[..error.utf8_error().valid_up_to()];
-        let line = before.split(|&byte| byte == b'\n').count();
-        refuse(format!("line {line} is in another encoding, such as Latin-1"))
-    })
-}
 
 /// Shortens what an error quotes of a long line or value.
 pub(super) fn shorten(error: toml::de::Error) -> toml::de::Error {
@@ -41,7 +25,7 @@ pub(super) fn shorten(error: toml::de::Error) -> toml::de::Error {
 pub(super) fn explain(error: toml::de::Error, text: &str) -> toml::de::Error {
     let Some(at) = error.span().map(|span| span.start) else { return error };
     let line = text.bytes().take(at).filter(|&byte| byte == b'\n').count();
-    let letters = text.trim_start_matches('\u{feff}').lines().nth(line).unwrap_or_default().chars();
+    let letters = text.lines().nth(line).unwrap_or_default().chars();
     let mut odd = letters.take_while(|&letter| letter != '#').zip(1..);
     let Some((letter, column, name)) = odd.find_map(|(it, column)| Some((it, column, look_alike(it)?)))
     else {
@@ -103,17 +87,23 @@ mod tests {
             NodeConfig::load(&path).map_err(|error| error.to_string())
         };
         let plain = load(FILE.as_bytes()).unwrap();
-        assert_eq!(load(format!("\u{feff}{}", FILE.replace('\n', " \r\n")).as_bytes()), Ok(plain));
+        assert_eq!(load(format!("\u{feff}{}", FILE.replace('\n', " \r\n")).as_bytes()).as_ref(), Ok(&plain));
 
-        let utf16 = |mark: &str, bytes: fn(u16) -> [u8; 2]| {
+        let utf16 = |mark: &str, bytes: fn(u16) -> [u8; 2]| -> Vec<u8> {
             format!("{mark}{FILE}").encode_utf16().flat_map(bytes).collect()
         };
         let with = |old, new| FILE.replace(old, new).into_bytes();
-        let cases: [(Vec<u8>, &[&str]); 14] = [
-            (utf16("\u{feff}", u16::to_le_bytes), &["UTF-16", "save it as UTF-8"]),
-            (utf16("\u{feff}", u16::to_be_bytes), &["UTF-16"]),
-            (utf16("", u16::to_le_bytes), &["UTF-16"]),
-            (b"server = 0\n# f\xFCr\n".to_vec(), &["line 2", "Latin-1"]),
+        for unit in [u16::to_le_bytes, u16::to_be_bytes] {
+            assert_eq!(load(&utf16("\u{feff}", unit)).as_ref(), Ok(&plain));
+        }
+        let cases: [(Vec<u8>, &[&str]); _] = [
+            (utf16("", u16::to_le_bytes), &["line 2", "save it as UTF-8"]),
+            (b"server = 0\n# f\xFCr\n".to_vec(), &["line 2", "save it as UTF-8"]),
+            (with("insecure = true", "redis_order = 'slot'"), &["line 4", "`connection` or `key`"]),
+            (
+                with("insecure = true", "redis_sentinel_port = 26379"),
+                &["`redis_sentinel_port` needs `redis`"],
+            ),
             (with("data = ", "data =\u{a0}"), &["line 2", "column 7 has a no-break space (U+00A0)"]),
             (with("server = ", "\u{feff}server\u{a0}= "), &["line 1", "column 7 has a no-break space"]),
             (with("\"d\"", "“d”"), &["line 2", "typographic quotation mark"]),

@@ -5,7 +5,6 @@
 //! request per connection, so that none sits idle.
 
 mod exposition;
-#[doc(hidden)]
 pub mod fuzzing;
 mod http;
 mod json;
@@ -28,12 +27,12 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::names::Address;
 use leasehold_engine::status::Health;
 use leasehold_engine::storage::usage::{BytesOnDisk, bytes_on_disk};
 use leasehold_engine::telemetry::LatestReport;
 use leasehold_store::kv::router::Router;
-use thiserror::Error;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::Semaphore;
 
@@ -63,7 +62,7 @@ const DISK_TIMEOUT: Duration = Duration::from_secs(1);
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
 /// Why a page cannot be served.
-#[derive(Debug, Error)]
+#[derive(Debug, thiserror::Error)]
 pub enum PageError {
     /// The address is reachable from other machines, and `page_public` is not set.
     #[error(
@@ -270,7 +269,7 @@ impl Site {
                 };
                 let format = Format::accepted(request.headers().get(ACCEPT).and_then(|it| it.to_str().ok()));
                 let mut answer = self.report(|report| {
-                    http::answer(format.media_type(), format.write(metrics::text(report, &sizes)))
+                    http::answer(format.media_type(), metrics::text(report, &sizes, format))
                 });
                 answer.headers_mut().insert(VARY, HeaderValue::from(ACCEPT));
                 answer
@@ -308,3 +307,13 @@ fn say_again(why: &str) -> Answer {
 
 #[cfg(test)]
 mod tests;
+
+impl From<PageError> for Error {
+    fn from(error: PageError) -> Self {
+        let kind = match &error {
+            PageError::Public(_) | PageError::OpenStore(_) => ErrorKind::Invalid,
+            _ => ErrorKind::Other,
+        };
+        Self::new(kind, error)
+    }
+}

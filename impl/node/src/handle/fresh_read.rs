@@ -5,10 +5,11 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use leasehold_engine::clock::BootClock;
-use leasehold_engine::host::NodeError;
-use leasehold_engine::internal::Era;
+use leasehold_engine::error::Error;
+use leasehold_engine::freshness::Era;
 
-use super::{Handle, Pending};
+use super::Handle;
+use leasehold_store::pending::Pending;
 
 /// The future of [`Handle::read_fresh`]: await it in any executor, or [wait](Self::wait) for it. It begins when it is first polled.
 #[must_use = "nothing is read until it is awaited, or `wait` is called"]
@@ -30,7 +31,7 @@ impl<'a, T, F: FnMut() -> T> FreshRead<'a, F> {
     /// # Errors
     /// The error that awaiting it would return.
     #[inline]
-    pub fn wait(mut self) -> Result<T, NodeError> {
+    pub fn wait(mut self) -> Result<T, Error> {
         self.under_lease().map_or_else(|| leasehold_store::pending::wait(self), Ok)
     }
 
@@ -49,7 +50,7 @@ impl<'a, T, F: FnMut() -> T> FreshRead<'a, F> {
 }
 
 impl<T, F: FnMut() -> T> Future for FreshRead<'_, F> {
-    type Output = Result<T, NodeError>;
+    type Output = Result<T, Error>;
 
     #[inline]
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {

@@ -4,8 +4,9 @@ use std::any::Any;
 use std::io::{BufReader, Read as _};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use leasehold_engine::host::Done;
-use leasehold_engine::internal::{Era, Failure, Taken, frozen_state};
+use leasehold_engine::failure::Failure;
+use leasehold_engine::freshness::Era;
+use leasehold_engine::host::{Done, NodeError, Taken, frozen_state};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::state_machine::{ANSWER_BYTES_MAX, Frozen, NotASnapshot, StateMachine};
 use leasehold_engine::storage::snapshot::Content;
@@ -93,7 +94,7 @@ impl Call {
             }
             Self::Own(OwnRead::Query(asked, done), _) => {
                 if !done.is_closed() {
-                    drop(done.send(query(machine, &asked.0).ok_or(Failure::Panicked.of_read())));
+                    drop(done.send(query(machine, &asked.0).ok_or(NodeError::Read(Failure::Panicked))));
                 }
                 Outcome::Told
             }

@@ -4,25 +4,24 @@
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
-use std::{io, thread};
+use std::thread;
 
+use leasehold_engine::error::{Error, ErrorKind};
+use leasehold_engine::failure::Failure;
 use leasehold_engine::host::Applied;
 use leasehold_engine::names::Address;
 use leasehold_engine::payload::Payload;
-use leasehold_engine::reason::Reason;
 use leasehold_engine::wire::GROUP;
-use leasehold_store::client::{self, ClientError, Destination};
-use leasehold_store::pending;
+use leasehold_store::client::{self, Destination};
+use leasehold_store::pending::{Pending, wait};
 use spec::Slot;
 use tokio::sync::{mpsc, oneshot};
 
 use super::entry::{Execution, Question, Reply, Turn, decode, encode};
-use super::error::{BYTES_MAX, Error};
+use super::error::{BYTES_MAX, MergedError};
 use super::executors::Executors;
 use super::queue::Queue;
 
-/// The result of an operation in flight.
-pub type Pending<T> = pending::Pending<T, Error>;
 type Done = oneshot::Sender<Result<Applied, Error>>;
 type Updates = Mutex<Queue<Result<Applied, Error>>>;
 
@@ -41,7 +40,7 @@ impl Client {
     ///
     /// # Errors
     /// If the socket or a thread cannot be created, or no server's address is found.
-    pub fn connect(destination: &Destination) -> io::Result<Self> {
+    pub fn connect(destination: &Destination) -> Result<Self, Error> {
         Self::over(&client::Client::connect(destination)?)
     }
 
@@ -50,9 +49,12 @@ impl Client {
     ///
     /// # Errors
     /// If the thread cannot be created.
-    pub fn over(client: &client::Client) -> io::Result<Self> {
+    pub fn over(client: &client::Client) -> Result<Self, Error> {
         let (client, sender) = Self::with_sender(client);
-        thread::Builder::new().name("merged client".into()).spawn(|| pending::wait(sender))?;
+        thread::Builder::new()
+            .name("merged client".into())
+            .spawn(|| wait(sender))
+            .map_err(|error| Error::new(ErrorKind::Other, error))?;
         Ok(client)
     }
 
@@ -76,13 +78,13 @@ impl Client {
         match checked(update.as_ref()) {
             Ok(update) => {
                 if let Some(updates) = self.updates.upgrade() {
-                    lock(&updates).push(update, done, Err(Error::Busy));
+                    lock(&updates).push(update, done, || Err(MergedError::Busy.into()));
                 }
                 let _ = self.bell.try_send(()); // It may be ringing already.
             }
             Err(error) => drop(done.send(Err(error))),
         }
-        Pending::begin(async { result.await.unwrap_or(Err(Error::NotSent)) })
+        Pending::begin(async { result.await.unwrap_or_else(|_| Err(MergedError::NotSent.into())) })
     }
 
     /// Queries the state machine. The answer reflects every update that was acknowledged before the call.
@@ -94,11 +96,11 @@ impl Client {
                 nonce: cluster.client.nonce(),
                 round: cluster.turns().await?.0,
             };
-            match cluster.executors.ask(GROUP, question).await.map_err(Error::NoAnswer)? {
+            match cluster.executors.ask(GROUP, question).await.map_err(MergedError::NoAnswer)? {
                 Reply::Value(value) => Ok(value.0.to_vec()),
-                Reply::TooLong(bytes) => Err(Error::Failed(Reason::AnswerTooLong(bytes))),
-                Reply::Panicked => Err(Error::Failed(Reason::QueryPanicked)),
-                _ => Err(Error::NotMerged),
+                Reply::TooLong(bytes) => Err(Failure::TooLong { bytes }.error(false)),
+                Reply::Panicked => Err(Failure::Panicked.error(false)),
+                _ => Err(MergedError::NotMerged.into()),
             }
         })
     }
@@ -112,7 +114,7 @@ impl Client {
             match decode(&answer.value) {
                 Some(Reply::Execution(execution)) => Ok((answer.server, Some(execution))),
                 Some(Reply::NoExecutor) => Ok((answer.server, None)),
-                _ => Err(Error::NotMerged),
+                _ => Err(MergedError::NotMerged.into()),
             }
         })
     }
@@ -155,7 +157,7 @@ impl Cluster {
         let reply = self.client.in_group(GROUP).read(encode(&Question::Turns)).await;
         match decode(&reply.map_err(of_group(GROUP))?) {
             Some(Reply::Turns { turns, groups: groups @ 1.. }) => Ok((turns, groups)),
-            _ => Err(Error::NotMerged),
+            _ => Err(MergedError::NotMerged.into()),
         }
     }
 
@@ -164,8 +166,8 @@ impl Cluster {
         let (_, reply) = self.client.in_group(group).propose(&batch.0).await.map_err(of_group(group))?;
         match decode(&reply) {
             Some(Reply::Ordered(turn)) => Ok(turn),
-            Some(Reply::Refused) => Err(Error::Backlog(group)),
-            _ => Err(Error::NotMerged),
+            Some(Reply::Refused) => Err(MergedError::Backlog(group).into()),
+            _ => Err(MergedError::NotMerged.into()),
         }
     }
 
@@ -174,14 +176,14 @@ impl Cluster {
         while !callers.is_empty() {
             let question = Question::Results { turn, skip: all - callers.len() };
             let mut tell = |ended| drop(callers.pop_front().map(|done| done.send(ended)));
-            match self.executors.ask(turn.group, question).await.map_err(Error::ResultLate)? {
+            match self.executors.ask(turn.group, question).await.map_err(MergedError::ResultLate)? {
                 Reply::Results(first, results) => {
                     (first.0..)
                         .zip(results)
                         .for_each(|(slot, result)| tell(Ok((Slot(slot), result.0.to_vec()))));
                 }
-                Reply::TooLong(bytes) => tell(Err(Error::Failed(Reason::ResultTooLong(bytes)))),
-                _ => return Err(Error::ResultLost),
+                Reply::TooLong(bytes) => tell(Err(Failure::TooLong { bytes }.error(true))),
+                _ => return Err(MergedError::ResultLost.into()),
             }
         }
         Ok(())
@@ -193,9 +195,9 @@ fn lock<T>(updates: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 fn checked(bytes: &[u8]) -> Result<Payload, Error> {
-    if bytes.len() > BYTES_MAX { Err(Error::TooLong(bytes.len())) } else { Ok(bytes.into()) }
+    if bytes.len() > BYTES_MAX { Err(MergedError::TooLong(bytes.len()).into()) } else { Ok(bytes.into()) }
 }
 
-fn of_group(group: u16) -> impl Fn(ClientError) -> Error {
-    move |error| Error::Group(group, Arc::new(error))
+fn of_group(group: u16) -> impl Fn(Error) -> Error {
+    move |error| Error::new(error.kind(), format!("group {group}: {error}"))
 }

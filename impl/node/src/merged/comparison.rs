@@ -7,8 +7,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use leasehold_engine::host::Diverged;
-use leasehold_engine::internal::{dispute_alarm, diverged};
+use leasehold_engine::host::{Diverged, diverged};
+use leasehold_engine::trust::dispute_alarm;
 use leasehold_engine::wire::GROUP;
 use spec::internal::copies::{Claim, Copies, Halt};
 use spec::{ServerId, ServerSet, Slot};

@@ -167,7 +167,9 @@ pub struct Execution {
 }
 
 pub(super) fn encode(value: &impl Serialize) -> Vec<u8> {
-    postcard::to_extend(value, MAGIC.to_vec()).expect("these types always serialise")
+    let mut bytes = MAGIC.to_vec();
+    leasehold_transport::append(&mut bytes, value);
+    bytes
 }
 
 pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {

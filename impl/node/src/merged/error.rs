@@ -1,19 +1,12 @@
 //! Why a request of a merged cluster's client has failed.
 
-use std::sync::Arc;
-
-use leasehold_engine::reason::Reason;
-use leasehold_store::client::ClientError;
+use leasehold_engine::error::{Error, ErrorKind};
 
 use super::queue::QUEUE_BYTES_MAX;
 
-/// Why an update or a read has failed. [`Self::may_be_applied`] says whether it is safe to send the update again.
+/// Why an update or a read has failed.
 #[derive(Clone, Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum Error {
-    /// A request to a group has failed.
-    #[error("group {0}: {1}")]
-    Group(u16, Arc<ClientError>),
+pub(super) enum MergedError {
     /// This group has refused the update, because too many wait for execution.
     #[error(
         "busy: the backlog of group {0} is full. Another group has no majority, or no executor runs or keeps up; see `leasehold \
@@ -43,29 +36,10 @@ pub enum Error {
     /// Too many of this client's updates wait to be sent.
     #[error("busy: {} MiB of updates are queued at this client. This one was not sent; try again", QUEUE_BYTES_MAX >> 20)]
     Busy,
-    /// The result or the answer is too long, or the query has panicked.
-    #[error(transparent)]
-    Failed(Reason),
 }
 
 /// The longest update or query. It leaves room for what the layer adds.
 pub(super) const BYTES_MAX: usize = leasehold_store::client::REQUEST_BYTES_MAX - 32;
-
-impl Error {
-    /// Whether the update was applied, or may be later.
-    #[must_use]
-    pub fn may_be_applied(&self) -> bool {
-        match self {
-            Self::Group(_, error) => {
-                matches!(**error, ClientError::OutcomeUnknown(_) | ClientError::SessionLost)
-            }
-            other => matches!(
-                other,
-                Self::ResultLate(_) | Self::ResultLost | Self::Failed(Reason::ResultTooLong(_))
-            ),
-        }
-    }
-}
 
 fn waits(group: Option<u16>) -> String {
     match group {
@@ -73,5 +47,18 @@ fn waits(group: Option<u16>) -> String {
             "execution waits for group {group}, or for a slow state machine. See `leasehold status` and the servers' alarms"
         ),
         None => "no executor has answered. Is a member up that was started with `Node::start_merged`?".into(),
+    }
+}
+
+impl From<MergedError> for Error {
+    fn from(error: MergedError) -> Self {
+        let kind = match &error {
+            MergedError::Backlog(_) | MergedError::Busy | MergedError::NotSent => ErrorKind::Busy,
+            MergedError::ResultLate(_) | MergedError::ResultLost => ErrorKind::ResultLost,
+            MergedError::NoAnswer(_) => ErrorKind::NoAnswer,
+            MergedError::TooLong(_) => ErrorKind::TooLong,
+            MergedError::NotMerged => ErrorKind::Incompatible,
+        };
+        Self::new(kind, error)
     }
 }

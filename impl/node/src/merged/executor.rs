@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold_engine::host::NodeError;
-use leasehold_engine::internal::{Publisher, QueryOrder};
+use leasehold_engine::freshness::Publisher;
+use leasehold_engine::host::{NodeError, QueryOrder};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::state_machine::{Frozen, NotASnapshot};
 use spec::internal::apply::{Applier, MachineInfo, RestorePlan, Step, StoredTrust};

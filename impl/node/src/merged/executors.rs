@@ -8,8 +8,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Poll;
 use std::time::Duration;
 
-use leasehold_engine::reason::Reason;
-use leasehold_store::client::{Client, ClientError, Pending, Stale};
+use leasehold_engine::error::Error;
+use leasehold_engine::failure::AnswerTooLong;
+use leasehold_store::client::{Client, Stale};
+use leasehold_store::pending::Pending;
 
 use super::entry::{Question, Reply, decode, encode};
 
@@ -48,7 +50,7 @@ impl Executors {
     ///
     /// # Errors
     /// After the timeout: the group that an executor waits for.
-    pub(super) async fn ask(&self, group: u16, mut question: Question) -> Result<Reply, Option<u16>> {
+    pub(super) async fn ask(&self, group: u16, question: Question) -> Result<Reply, Option<u16>> {
         let mut client = self.client.in_group(group);
         let (mut target, mut rival) = self.choose(group, &question);
         let (mut begun, mut waited, mut awaited, mut forgotten) = (None, Duration::ZERO, None, 0);
@@ -56,7 +58,7 @@ impl Executors {
             let (asked, server, reply) = match race(&client, &encode(&question), target, rival.take()).await {
                 Ok(answer) => answer,
                 Err(error) => {
-                    let Some(Reason::AnswerTooLong(bytes)) = error.reason() else {
+                    let Some(&AnswerTooLong(bytes)) = error.downcast_ref() else {
                         // The server that answered last may be gone, and the timeout too short to try another.
                         self.choices().entry(group).or_default().0 = Target::Next;
                         return Err(awaited);
@@ -66,15 +68,11 @@ impl Executors {
             };
             let same = if asked == Target::Leader { asked } else { Target::Server(server) };
             target = Target::Next;
-            match (reply, &question) {
-                (Some(Reply::Awaits(group)), _) => (awaited, target) = (Some(group), same),
-                (Some(Reply::Forgotten), _) if forgotten < FORGOTTEN_MAX => forgotten += 1,
-                // That server is of the release before this question.
-                (None, Question::ReadOnce { round, query, .. }) => {
-                    (question, target) = (Question::Read { round: *round, query: query.clone() }, same);
-                }
-                (Some(Reply::NoExecutor) | None, _) => {}
-                (Some(reply), _) => {
+            match reply {
+                Some(Reply::Awaits(group)) => (awaited, target) = (Some(group), same),
+                Some(Reply::Forgotten) if forgotten < FORGOTTEN_MAX => forgotten += 1,
+                Some(Reply::NoExecutor) | None => {}
+                Some(reply) => {
                     self.choices().entry(group).or_default().0 = same;
                     return Ok(reply);
                 }
@@ -118,7 +116,7 @@ async fn race(
     question: &[u8],
     target: Target,
     rival: Option<Target>,
-) -> Result<(Target, SocketAddr, Option<Reply>), ClientError> {
+) -> Result<(Target, SocketAddr, Option<Reply>), Error> {
     let send = |target| match target {
         Target::Leader => (target, client.read_stale(question, None)),
         Target::Server(server) => (target, client.read_stale_aside(question, Some(server))),

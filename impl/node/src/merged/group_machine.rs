@@ -5,9 +5,8 @@ use std::io::BufRead;
 use std::marker::PhantomData;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use leasehold_engine::internal::USE_MERGED_CLIENT;
-use leasehold_engine::state_machine::{Frozen, Loader, NotASnapshot, StateMachine};
-use leasehold_engine::wire::GROUP;
+use leasehold_engine::state_machine::{Extension, Frozen, Loader, NotASnapshot, StateMachine};
+use leasehold_engine::wire::{GROUP, USE_MERGED_CLIENT};
 use spec::{LocalTime, Slot};
 
 use super::comparison::Inbox;
@@ -64,6 +63,12 @@ impl<M> GroupMachine<M> {
     }
 }
 
+impl<M> Extension for GroupMachine<M> {
+    fn requires_operator(&self, update: &[u8]) -> bool {
+        !matches!(decode(update), None | Some(Entry::Batch(_)))
+    }
+}
+
 impl<M: StateMachine> StateMachine for GroupMachine<M> {
     fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
         if let Some(reply) = self.with_stream(|stream| stream.apply(self.group, update)) {
@@ -82,12 +87,12 @@ impl<M: StateMachine> StateMachine for GroupMachine<M> {
     }
 
     /// Answers depend on the server, as the time does. An executor that is in doubt must get the leader's answers, and not its own.
-    fn takes_note_of_time(&mut self, _: LocalTime) -> bool {
+    fn note_time(&mut self, _: LocalTime) -> bool {
         true
     }
 
-    fn needs_operator(&self, update: &[u8]) -> bool {
-        !matches!(decode(update), None | Some(Entry::Batch(_)))
+    fn extension(&self) -> Option<&dyn Extension> {
+        Some(self)
     }
 
     fn snapshot_bytes_max(&self) -> Option<u64> {

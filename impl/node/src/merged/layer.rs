@@ -3,13 +3,12 @@
 use std::sync::{Arc, Mutex};
 
 use leasehold_engine::clock::millis;
-use leasehold_engine::host::{Applied, Done, NodeError};
-use leasehold_engine::internal::{
-    Asker, Era, HUNG_AFTER, LACKS_STATE, Publisher, Taken, Work, check_applier, dispute_alarm, start_applier,
-};
+use leasehold_engine::freshness::{Era, Freshness, Publisher};
+use leasehold_engine::host::{Applied, Done, NodeError, Taken};
 use leasehold_engine::payload::Payload;
-use leasehold_engine::server::{SnapshotPolicy, Stopped};
+use leasehold_engine::server::{Asker, HUNG_AFTER, SnapshotPolicy, Stopped, Work};
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
+use leasehold_engine::trust::{LACKS_STATE, check_applier, dispute_alarm, start_applier};
 use leasehold_engine::wire::GROUP;
 use spec::internal::handover::Doubt;
 use spec::{LocalTime, ServerId, ServerSet, Span};
@@ -124,14 +123,18 @@ impl<M: StateMachine> Layer<M> {
         self.local.freeze(done);
     }
 
-    pub(super) fn await_fresh(&mut self, done: Done<Era>) {
+    /// Answers once the executor's machine has every update that was acknowledged before.
+    pub fn await_fresh(&mut self, done: Done<Era>) {
         match lock(&self.shared).executor {
             Some(_) => self.local.await_fresh(done),
             None => _ = done.send(Err(NodeError::Removed)),
         }
     }
 
-    pub(super) fn set_publisher(&mut self, publisher: Option<Publisher>) {
+    /// Has an executor publish its eras in `freshness`; `None` ends the last era. An executor opens no read window, since no one lease
+    /// covers the merged order.
+    pub fn share_freshness(&mut self, freshness: Option<Arc<Freshness>>) {
+        let publisher = freshness.map(|freshness| Publisher::new(freshness, GROUP));
         if let Some(executor) = &mut lock(&self.shared).executor {
             executor.publisher = publisher;
         }
@@ -143,7 +146,8 @@ impl<M: StateMachine> Layer<M> {
         Some(executor.as_ref()?.execution(streams))
     }
 
-    pub(super) fn lacks_state(&self) -> bool {
+    /// Whether an executor has lost its state, and waits for a checkpoint.
+    pub fn lacks_state(&self) -> bool {
         lock(&self.shared).executor.as_ref().is_some_and(|it| it.applier.lacks_state())
     }
 
@@ -174,7 +178,8 @@ impl<M: StateMachine> Layer<M> {
         }
     }
 
-    pub(super) fn lend(&mut self) -> Option<Loan<M>> {
+    /// Gives away the machine, if it has something to do.
+    pub fn lend(&mut self) -> Option<Loan<M>> {
         self.machine.as_ref().and(self.start.as_ref())?;
         let Shared { streams, executor, .. } = &mut *lock(&self.shared);
         let call = executor.as_mut()?.next_call(streams)?;
@@ -182,7 +187,8 @@ impl<M: StateMachine> Layer<M> {
         Some(Loan::new(self.machine.take()?, call, Arc::downgrade(&self.shared)))
     }
 
-    pub(super) fn take_back(&mut self, loan: Loan<M>) {
+    /// Takes the machine back, after it has run.
+    pub fn take_back(&mut self, loan: Loan<M>) {
         self.machine = Some(loan.into_machine());
     }
 

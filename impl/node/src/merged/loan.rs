@@ -2,7 +2,7 @@
 
 use std::sync::{Mutex, Weak};
 
-use leasehold_engine::internal::Work;
+use leasehold_engine::server::Work;
 use leasehold_engine::state_machine::StateMachine;
 use spec::LocalTime;
 

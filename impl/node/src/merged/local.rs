@@ -6,8 +6,9 @@
 use std::collections::VecDeque;
 
 use leasehold_engine::clock::millis;
-use leasehold_engine::host::{Applied, Done, NodeError};
-use leasehold_engine::internal::{Era, Failure, Taken};
+use leasehold_engine::failure::Failure;
+use leasehold_engine::freshness::Era;
+use leasehold_engine::host::{Applied, Done, NodeError, Taken};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::wire::GROUP;
 use spec::{LocalTime, ServerId, Slot, Span};
@@ -87,19 +88,19 @@ impl Local {
     }
 
     pub(super) fn propose(&mut self, update: Payload, done: Done<Applied>) {
-        self.updates.push(update, done, Err(NodeError::Busy));
+        self.updates.push(update, done, || Err(NodeError::Busy));
     }
 
     pub(super) fn query(&mut self, query: Payload, done: Done<Vec<u8>>) {
-        self.reads.push(query, done, Err(NodeError::Busy));
+        self.reads.push(query, done, || Err(NodeError::Busy));
     }
 
     pub(super) fn freeze(&mut self, done: Done<Taken>) {
-        self.backups.push(Payload::default(), done, Err(NodeError::Busy));
+        self.backups.push(Payload::default(), done, || Err(NodeError::Busy));
     }
 
     pub(super) fn await_fresh(&mut self, done: Done<Era>) {
-        self.fresh.push(Payload::default(), done, Err(NodeError::Busy));
+        self.fresh.push(Payload::default(), done, || Err(NodeError::Busy));
     }
 
     /// When a relayed question is next due.
@@ -230,8 +231,8 @@ impl Local {
                         Question::ReadOnce { round: self.round, query: query.clone(), nonce: *nonce };
                     relay.ask(server, self.groups, &question, self.is_member, now).map(|reply| match reply {
                         Reply::Value(value) => Ok(value.0.to_vec()),
-                        Reply::TooLong(bytes) => Err(Failure::TooLong { bytes }.of_read()),
-                        Reply::Panicked => Err(Failure::Panicked.of_read()),
+                        Reply::TooLong(bytes) => Err(NodeError::Read(Failure::TooLong { bytes })),
+                        Reply::Panicked => Err(NodeError::Read(Failure::Panicked)),
                         _ => Err(NodeError::Busy),
                     })
                 }

@@ -28,10 +28,10 @@ impl<T> Queue<T> {
     }
 
     /// If there is no room, the caller gets `busy`.
-    pub(super) fn push(&mut self, request: Payload, done: Sender<T>, busy: T) {
+    pub(super) fn push(&mut self, request: Payload, done: Sender<T>, busy: impl FnOnce() -> T) {
         self.drop_cancelled();
         if self.requests.len() >= self.count_max || self.bytes >= QUEUE_BYTES_MAX {
-            return drop(done.send(busy));
+            return drop(done.send(busy()));
         }
         self.bytes += REQUEST_BYTES + request.0.len();
         self.requests.push_back((request, done));

@@ -2,7 +2,6 @@
 
 use leasehold_engine::clock::Clock;
 use leasehold_engine::host::{Applied, Done, NodeError};
-use leasehold_engine::internal;
 use leasehold_engine::payload::Payload;
 use leasehold_engine::server::{Server, Stopped};
 use leasehold_engine::state_machine::StateMachine;
@@ -85,19 +84,19 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Groups for Server<C, D, 
     }
 
     fn is_able(&self, peer: ServerId) -> bool {
-        internal::is_able(self, peer)
+        self.is_able(peer)
     }
 
     fn directory(&mut self) -> StoredTrust {
-        internal::merged_directory(self)
+        self.merged_directory()
     }
 
     fn store_trust(&mut self, trust: Trust) -> Result<(), Stopped> {
-        internal::store_merged_trust(self, trust)
+        Ok(self.store_merged_trust(trust)?)
     }
 
     fn share_news(&mut self, doubt: Option<Doubt>, slow_read: Option<u64>) -> SlowReads {
-        internal::share_merged_news(self, doubt, slow_read)
+        self.share_merged_news(doubt, slow_read)
     }
 }
 

@@ -3,15 +3,15 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::telemetry::LatestReport;
 use leasehold_store::kv::{self, router::Router};
 use spec::ServerId;
 
-use super::error::StartError;
 use super::notice::Notice;
 use super::quota_keeper::QuotaKeeper;
-use crate::config::{Configuration, NodeConfig};
+use crate::config::NodeConfig;
 use crate::frontend::page::Page;
 use crate::frontend::redis::{self, ExpiryWatch, Redis, RedisError};
 use crate::frontend::transaction_resolver;
@@ -28,7 +28,7 @@ pub(super) struct FrontendPlan {
 }
 
 impl FrontendPlan {
-    pub(super) fn of(config: &NodeConfig) -> Result<Self, StartError> {
+    pub(super) fn of(config: &NodeConfig) -> Result<Self, Error> {
         Page::wanted(config)?;
         let redis = redis::Plan::of(config)?;
         Ok(Self { needs_store: redis.is_some() || config.page_store.is_some(), redis, is_store: false })
@@ -43,10 +43,14 @@ impl FrontendPlan {
     }
 
     /// Checks the plan against the first group's state machine.
-    pub(super) fn for_machine(self, machine: &dyn StateMachine) -> Result<Self, StartError> {
+    pub(super) fn for_machine(self, machine: &dyn StateMachine) -> Result<Self, Error> {
         let is_store = kv::is_store(machine);
         if self.needs_store && !is_store {
-            return Err(StartError::NotTheStore);
+            return Err(Error::new(
+                ErrorKind::Invalid,
+                "`redis` and `page_store` are for the key-value store, and this program replicates something else: leave them out. \
+                 If its state machine wraps the store, return the store's `extension()` from its own",
+            ));
         }
         Ok(Self { is_store, ..self })
     }
@@ -62,16 +66,15 @@ impl FrontendPlan {
     /// Binds the ports and starts the listeners.
     pub(super) fn start(
         self,
-        configuration: &Configuration,
+        config: &NodeConfig,
         handle: &Handle,
         latest: &Arc<LatestReport>,
         usage: LatestUsage,
-    ) -> Result<(Frontends, PendingResolver), StartError> {
-        let config = &configuration.base;
+    ) -> Result<(Frontends, PendingResolver), Error> {
         let store = Router::new(handle.clone(), config.groups);
         let tls = self.redis.as_ref().and_then(redis::Plan::tls);
         let page = Page::start(config, Arc::clone(latest), usage, tls, &store)?;
-        let redis = self.redis.map(|redis| redis.start(configuration, store.clone())).transpose()?;
+        let redis = self.redis.map(|redis| redis.start(config, store.clone())).transpose()?;
         Ok((Frontends { page, redis }, PendingResolver(self.is_store.then_some(store))))
     }
 }

@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use leasehold_engine::clock::{Clock, millis};
 use leasehold_engine::host::{Applied, NodeError};
-use leasehold_engine::internal::is_switched;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::server::Server;
 use leasehold_engine::state_machine::StateMachine;
@@ -90,7 +89,7 @@ impl QuotaKeeper {
         };
         let reports: BTreeMap<_, _> =
             (0..GROUPS_MAX).filter_map(|group| Some((group, report(group)?))).collect();
-        let is_switched = is_switched(server);
+        let is_switched = server.is_switched();
         let is_eager = (!is_switched || now < *self.eager_until.get_or_insert(now + EAGER_FOR))
             && reports.get(&DIRECTORY).is_some_and(|directory| directory.quota.is_none());
         self.look_at = if is_eager { now } else { now + LOOK_INTERVAL };

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::thread::{self, Thread};
 use std::time::{Duration, Instant};
 
-use leasehold_engine::internal::Work;
+use leasehold_engine::server::Work;
 use leasehold_transport::Waker;
 
 /// How often the standby looks, and how often slow work pauses so that its results leave. Short leases shorten it.

@@ -49,8 +49,10 @@ impl Survivors {
         let (mut replays, mut groups) = (BTreeMap::<_, Replay>::new(), BTreeMap::new());
         let (mut missing, mut incomplete, mut count) = (Vec::new(), Vec::new(), 0);
         for group in 0..GROUPS_MAX {
-            let (founded, removed) =
-                replays.get(&DIRECTORY).map_or((&[][..], &[][..]), |it| (it.founded(), it.removed()));
+            let (founded, removed) = replays
+                .get(&DIRECTORY)
+                .and_then(StateMachine::extension)
+                .map_or((&[][..], &[][..]), |it| (it.founded_groups(), it.removed_groups()));
             let foundation =
                 group.checked_sub(self.groups()).and_then(|place| founded.get(usize::from(place)));
             let foundation = foundation.and_then(|foundation| Foundation::decode(foundation));

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
 
+use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::members::{explain, name};
 use leasehold_engine::names::Address;
 use spec::shard::{DIRECTORY, GroupId};
@@ -13,10 +14,10 @@ use super::step::Step;
 use crate::client::ClientError;
 use crate::kv::GROUPS_MAX;
 
-/// A command that did not reach its goal.
+/// A command that did not reach its goal. Its [`Error`] has this as its [cause](Error::downcast_ref).
 #[derive(Debug)]
 #[non_exhaustive]
-pub struct Error {
+pub struct Unfinished {
     /// The steps that took effect.
     pub done: Vec<Step>,
     /// A step that may have taken effect, or still may.
@@ -25,7 +26,7 @@ pub struct Error {
     pub cause: Cause,
 }
 
-impl Error {
+impl Unfinished {
     /// Whether members, groups and the owners of partitions are certainly as they were.
     #[must_use]
     pub fn changed_nothing(&self) -> bool {
@@ -33,7 +34,7 @@ impl Error {
     }
 }
 
-impl Display for Error {
+impl Display for Unfinished {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let cause = self.cause.to_string();
         write!(f, "{cause}{}", if cause.ends_with('?') { "" } else { "." })?;
@@ -59,7 +60,22 @@ impl Display for Error {
     }
 }
 
-impl std::error::Error for Error {}
+impl std::error::Error for Unfinished {}
+
+impl From<Unfinished> for Error {
+    fn from(unfinished: Unfinished) -> Self {
+        let (cause, has_changed) = (&unfinished.cause, !unfinished.changed_nothing());
+        let kind = match cause {
+            _ if unfinished.uncertain.is_some() => ErrorKind::OutcomeUnknown,
+            _ if cause.is_timeout() => ErrorKind::NoAnswer,
+            _ if cause.is_invalid() => ErrorKind::Invalid,
+            Cause::NoOperator => ErrorKind::Forbidden,
+            _ => ErrorKind::Refused,
+        };
+        let error = Self::new(kind, unfinished);
+        if has_changed { error.after_changes() } else { error }
+    }
+}
 
 /// Why a command stopped. Its text makes no claim about what was changed.
 #[derive(Debug, thiserror::Error)]
@@ -167,7 +183,7 @@ pub enum Cause {
     #[error("a move from group {from} to group {to} got no answer in time; see `leasehold status`")]
     MoveUnanswered { from: GroupId, to: GroupId },
     #[error("{}", without_claim(.0))]
-    Client(ClientError),
+    Client(Error),
 }
 
 impl Cause {
@@ -203,25 +219,27 @@ impl Cause {
     /// Whether the servers did not answer in time.
     #[must_use]
     pub fn is_timeout(&self) -> bool {
-        matches!(
-            self,
-            Self::NoAnswer { .. } | Self::MoveUnanswered { .. } | Self::Client(ClientError::SessionLost)
-        )
+        match self {
+            Self::Client(error) => error.kind() == ErrorKind::OutcomeUnknown,
+            other => matches!(other, Self::NoAnswer { .. } | Self::MoveUnanswered { .. }),
+        }
     }
 
     /// The cause for a request to `group` that failed.
     #[must_use]
-    pub fn of(group: GroupId, error: ClientError) -> Self {
-        match error {
-            ClientError::NoAnswer(timeout)
-            | ClientError::OutcomeUnknown(timeout)
-            | ClientError::ChangeUnknown(timeout)
-            | ClientError::TransferUnknown(timeout) => Self::NoAnswer { group, timeout },
-            ClientError::NoOperator | ClientError::Forbidden => Self::NoOperator,
-            ClientError::NotTheseMembers(refusal) => Self::Refused { group, refusal },
-            ClientError::Superseded => Self::Superseded(group),
-            ClientError::Removed(_) => Self::GroupRemoved(group),
-            error => Self::Client(error),
+    pub fn of(group: GroupId, error: Error) -> Self {
+        match error.downcast_ref() {
+            Some(
+                &(ClientError::NoAnswer(timeout)
+                | ClientError::OutcomeUnknown(timeout)
+                | ClientError::ChangeUnknown(timeout)
+                | ClientError::TransferUnknown(timeout)),
+            ) => Self::NoAnswer { group, timeout },
+            Some(ClientError::NoOperator | ClientError::Forbidden) => Self::NoOperator,
+            Some(&ClientError::NotTheseMembers(refusal)) => Self::Refused { group, refusal },
+            Some(ClientError::Superseded) => Self::Superseded(group),
+            Some(ClientError::Removed(_)) => Self::GroupRemoved(group),
+            _ => Self::Client(error),
         }
     }
 }
@@ -237,11 +255,11 @@ fn advice(group: GroupId) -> String {
     )
 }
 
-/// A client's errors speak of one request. What became of the command is for [`Error`] to say.
-fn without_claim(error: &ClientError) -> String {
-    match error {
-        ClientError::SessionLost => "the servers no longer know this client's session".into(),
-        error => error.to_string().replace("; nothing was changed", ""),
+/// A client's errors speak of one request. What became of the command is for [`Unfinished`] to say.
+fn without_claim(error: &Error) -> String {
+    match error.downcast_ref() {
+        Some(ClientError::SessionLost) => "the servers no longer know this client's session".into(),
+        _ => error.to_string().replace("; nothing was changed", ""),
     }
 }
 
@@ -275,7 +293,7 @@ mod tests {
         };
         for (done, uncertain) in [(vec![], None), (vec![step], None), (vec![], Some(step))] {
             for error in errors() {
-                let error = Error { done: done.clone(), uncertain, cause: Cause::of(1, error) };
+                let error = Unfinished { done: done.clone(), uncertain, cause: Cause::of(1, error.into()) };
                 let said = error.to_string().to_lowercase();
                 assert_eq!(said.contains("nothing was"), error.changed_nothing(), "{said}");
                 assert_eq!(said.contains("group 1 was closed"), !done.is_empty(), "{said}");

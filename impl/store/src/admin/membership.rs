@@ -10,6 +10,7 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use leasehold_engine::error::ErrorKind;
 use leasehold_engine::members::{Contacts, Members};
 use spec::shard::{DIRECTORY, GroupId};
 use spec::{Change, Epoch, Membership, Refusal, ServerId, ServerSet};
@@ -99,7 +100,7 @@ async fn read(
     options: &Options,
 ) -> Result<BTreeMap<GroupId, Members>, Cause> {
     let directory = match Directory::read_groups(client).await {
-        Err(ClientError::Unexpected) => {
+        Err(error) if error.kind() == ErrorKind::Incompatible => {
             let configured = || client.store().shards().map(|(group, _)| group).collect();
             let groups = options.groups.clone().unwrap_or_else(configured);
             Directory { next: 0, groups, closed: BTreeSet::new() }
@@ -173,18 +174,28 @@ async fn take(
     let client = progress.client.in_group(group);
     // This leads the session to the leader. After a redirect, a refusal would not prove that no copy was accepted.
     match client.members().await {
-        Ok(_) | Err(ClientError::Removed(_)) => {}
-        Err(error) => return Err(Cause::of(group, error)),
+        Err(error) if error.kind() != ErrorKind::Removed => return Err(Cause::of(group, error)),
+        _ => {}
     }
     match client.change_members(change.clone()).await {
         Ok(()) => {}
-        Err(ClientError::NotTheseMembers(Refusal::Missing(_))) if !progress.is_out_of_patience().await => {
+        Err(error)
+            if matches!(error.downcast_ref(), Some(ClientError::NotTheseMembers(Refusal::Missing(_))))
+                && !progress.is_out_of_patience().await =>
+        {
             client.pause(LOOK_EVERY).await;
             return Ok(());
         }
-        Err(ClientError::Removed(_)) => return Ok(()),
-        Err(ClientError::Superseded) if has_only_other_disks(&client, planned_for).await => return Ok(()),
-        Err(ClientError::ChangeUnknown(_)) if is_in_force(&client, &change).await => {}
+        Err(error) if error.kind() == ErrorKind::Removed => return Ok(()),
+        Err(error)
+            if matches!(error.downcast_ref(), Some(ClientError::Superseded))
+                && has_only_other_disks(&client, planned_for).await =>
+        {
+            return Ok(());
+        }
+        Err(error)
+            if matches!(error.downcast_ref(), Some(ClientError::ChangeUnknown(_)))
+                && is_in_force(&client, &change).await => {}
         Err(error) => return Err(progress.failed(step, group, error)),
     }
     progress.note(step).await;

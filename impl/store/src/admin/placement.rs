@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::members::{Foundation, Intent, Members};
 use spec::shard::{DIRECTORY, GroupId, Move};
 use spec::{Refusal, ServerSet, Slot};
@@ -11,7 +12,7 @@ use super::progress::Progress;
 use super::step::{Event, Step};
 use super::survey::{self, Directory, LOOK_EVERY, Liveness, since};
 use super::{Options, Plan, balance};
-use crate::client::{Client, ClientError};
+use crate::client::{Client, ClientError, unexpected};
 use crate::kv::router::Groups;
 use crate::kv::{Change, GROUPS_MAX, Question, Reply};
 
@@ -86,7 +87,7 @@ pub(super) async fn add(
     loop {
         let (plan, found) = plan_add(client, at, progress.options).await?;
         let [step @ Step::Found { group, servers }] = plan.steps[..] else {
-            return Err(Cause::Client(ClientError::Unexpected));
+            return Err(Cause::Client(unexpected()));
         };
         if regroup(progress, step, &found).await? {
             // A command that removes one of the founders later sees this group. One that has done so meanwhile may not have.
@@ -101,7 +102,7 @@ pub(super) async fn add(
             return Ok(());
         }
         if directory(client).await?.next == group {
-            return Err(Cause::Client(ClientError::Unexpected)); // No other group has taken the number.
+            return Err(Cause::Client(unexpected())); // No other group has taken the number.
         }
     }
 }
@@ -217,7 +218,7 @@ pub(super) async fn plan_remove(client: &Client, group: GroupId) -> Result<(Plan
     } else {
         match survey::members(&client.in_group(group)).await {
             Ok(_) => {}
-            Err(ClientError::NoAnswer(_)) => {
+            Err(error) if error.kind() == ErrorKind::NoAnswer => {
                 answers = false;
                 check_nothing_waits_for(client, group).await?;
             }
@@ -265,7 +266,7 @@ pub(super) async fn remove(
         // Nobody knows where its log ends, so a watcher is told that it may have missed changes.
         regroup(progress, step, &Change::Remove { group, last: Slot::LAST }).await?
     };
-    if is_removed { Ok(()) } else { Err(Cause::Client(ClientError::Unexpected)) }
+    if is_removed { Ok(()) } else { Err(Cause::Client(unexpected())) }
 }
 
 /// Fails if a group with keys has prepared a transaction that `silent` coordinates. Once that is removed, such a transaction counts as
@@ -278,7 +279,7 @@ async fn check_nothing_waits_for(client: &Client, silent: GroupId) -> Result<(),
         let reply = client.in_group(waiting).read(Question::Unfinished.encode()).await;
         let reply = Reply::decode(&reply.map_err(|error| Cause::of(waiting, error))?);
         let Ok(Reply::Unfinished { prepared, .. }) = reply else {
-            return Err(Cause::Client(ClientError::Unexpected));
+            return Err(Cause::Client(unexpected()));
         };
         if prepared.iter().any(|(id, _)| id.coordinator == silent) {
             return Err(Cause::Undecided { group: silent, waiting });
@@ -296,7 +297,7 @@ async fn regroup(
     let applied = progress.client.in_group(DIRECTORY).propose(change.encode()).await;
     let decided = applied.and_then(|(_, reply)| match Reply::decode(&reply) {
         Ok(Reply::Decided(Some(is_done))) => Ok(is_done),
-        _ => Err(ClientError::Unexpected),
+        _ => Err(ClientError::Unexpected.into()),
     });
     let is_done = decided.map_err(|error| progress.failed(step, DIRECTORY, error))?;
     if is_done {
@@ -314,6 +315,6 @@ async fn owners(client: &Client) -> Result<Vec<GroupId>, Cause> {
     client.store().partitions().await.map_err(of_directory)
 }
 
-fn of_directory(error: ClientError) -> Cause {
+fn of_directory(error: Error) -> Cause {
     Cause::of(DIRECTORY, error)
 }

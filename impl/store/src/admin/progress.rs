@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use leasehold_engine::error::Error;
 use spec::shard::GroupId;
 use spec::{LocalTime, ServerId, ServerSet};
 
-use super::error::{Cause, Error};
+use super::error::{Cause, Unfinished};
 use super::step::{Event, Step};
 use super::survey::since;
 use super::{Options, Outcome};
-use crate::client::{Client, ClientError};
+use crate::client::Client;
 
 pub(super) struct Progress<'a, R> {
     pub(super) client: &'a Client,
@@ -91,18 +92,8 @@ impl<'a, R: FnMut(Event)> Progress<'a, R> {
     }
 
     /// The cause for a step that was one request to `group`, and failed.
-    pub(super) fn failed(&mut self, step: Step, group: GroupId, error: ClientError) -> Cause {
-        // `Superseded` is also the answer to the retry of a change that took effect, if another has followed it. `NoOperator` may
-        // come from the second server that was asked, since the first had accepted the key a moment ago.
-        let had_no_effect = matches!(
-            error,
-            ClientError::NoAnswer(_)
-                | ClientError::NotTheseMembers(_)
-                | ClientError::Forbidden
-                | ClientError::Removed(_)
-                | ClientError::Closed
-        );
-        if !had_no_effect {
+    pub(super) fn failed(&mut self, step: Step, group: GroupId, error: Error) -> Cause {
+        if error.may_be_applied() {
             self.doubt(step);
         }
         Cause::of(group, error)
@@ -120,7 +111,9 @@ impl<'a, R: FnMut(Event)> Progress<'a, R> {
     pub(super) fn end(self, ended: Result<(), Cause>) -> Result<Outcome, Error> {
         match ended {
             Ok(()) => Ok(self.outcome),
-            Err(cause) => Err(Error { done: self.outcome.done, uncertain: self.uncertain, cause }),
+            Err(cause) => {
+                Err(Unfinished { done: self.outcome.done, uncertain: self.uncertain, cause }.into())
+            }
         }
     }
 }

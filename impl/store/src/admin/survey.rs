@@ -4,15 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use leasehold_engine::internal::{INDEX_QUERY, IndexAnswer};
+use leasehold_engine::error::{Error, ErrorKind};
+use leasehold_engine::host::{INDEX_QUERY, IndexAnswer};
 use leasehold_engine::members::Members;
 use spec::shard::{DIRECTORY, GroupId};
 use spec::{Change, LocalTime, Membership, ServerId, ServerSet, Slot};
 
 use super::error::Cause;
 pub(super) use crate::client::membership::{LOOK_EVERY, members, since};
-use crate::client::membership::{members_since, read_index, rejects_index_query};
-use crate::client::{Client, ClientError};
+use crate::client::membership::{members_since, read_index};
+use crate::client::{Client, ClientError, unexpected};
 use crate::kv::router::Groups;
 use crate::kv::{Question, Reply};
 
@@ -31,23 +32,23 @@ pub(super) struct Directory {
 }
 
 impl Directory {
-    pub(super) async fn read(client: &Client) -> Result<Self, ClientError> {
+    pub(super) async fn read(client: &Client) -> Result<Self, Error> {
         let reply = client.in_group(DIRECTORY).read(Question::Directory.encode()).await?;
         let Ok(Reply::Directory { groups: next, closed, removed, .. }) = Reply::decode(&reply) else {
-            return Err(ClientError::Unexpected);
+            return Err(ClientError::Unexpected.into());
         };
         let groups = (0..next).filter(|group| !removed.contains(group)).collect();
         Ok(Self { next, groups, closed: closed.into_iter().collect() })
     }
 
     /// The same, but by the leader's word if its state machine hangs or is in doubt. That does not say which groups are closed.
-    pub(super) async fn read_groups(client: &Client) -> Result<Self, ClientError> {
+    pub(super) async fn read_groups(client: &Client) -> Result<Self, Error> {
         let first = client.in_group(DIRECTORY);
         if let Some(answer) = IndexAnswer::decode(&read_index(&first).await?.1).filter(|it| it.is_stuck) {
             return Ok(Self::of_leader(answer));
         }
         match Self::read(client).await {
-            Err(late @ ClientError::NoAnswer(_)) => {
+            Err(late) if late.kind() == ErrorKind::NoAnswer => {
                 IndexAnswer::decode(&read_index(&first).await?.1).map(Self::of_leader).ok_or(late)
             }
             read => read,
@@ -72,8 +73,8 @@ impl Directory {
 /// The store's groups, by a linearizable read of its directory. A leader whose state machine hangs or is in doubt names them itself.
 ///
 /// # Errors
-/// [`ClientError::Unexpected`] if the servers run another state machine.
-pub async fn groups(client: &Client) -> Result<BTreeSet<GroupId>, ClientError> {
+/// Of the kind `Incompatible` if the servers run another state machine.
+pub async fn groups(client: &Client) -> Result<BTreeSet<GroupId>, Error> {
     Ok(Directory::read_groups(client).await?.groups)
 }
 
@@ -81,12 +82,12 @@ pub async fn groups(client: &Client) -> Result<BTreeSet<GroupId>, ClientError> {
 pub async fn members_of(
     client: &Client,
     groups: &BTreeSet<GroupId>,
-) -> BTreeMap<GroupId, Result<Members, ClientError>> {
+) -> BTreeMap<GroupId, Result<Members, Error>> {
     let reads: Vec<_> = groups.iter().map(|&group| (group, read_index(&client.in_group(group)))).collect();
     let mut all = BTreeMap::new();
     for (group, read) in reads {
         let members = async { members_since(&client.in_group(group), read.await?.0).await }.await;
-        if !matches!(members, Err(ClientError::Removed(_))) {
+        if !matches!(members, Err(ref error) if error.kind() == ErrorKind::Removed) {
             all.insert(group, members);
         }
     }
@@ -108,9 +109,9 @@ pub(super) async fn check_operator(client: &Client) -> Result<(), Cause> {
     let membership = Membership::of(ServerSet::EMPTY);
     let change = Change { nonce: client.nonce(), replaces: Slot::NONE, membership, contacts: Vec::new() };
     match client.in_group(DIRECTORY).change_members(change).await {
-        Err(ClientError::NotTheseMembers(_)) => Ok(()),
+        Err(error) if matches!(error.downcast_ref(), Some(ClientError::NotTheseMembers(_))) => Ok(()),
         Err(error) => Err(Cause::of(DIRECTORY, error)),
-        Ok(()) => Err(Cause::Client(ClientError::Unexpected)),
+        Ok(()) => Err(Cause::Client(unexpected())),
     }
 }
 
@@ -164,12 +165,8 @@ async fn answering(client: &Client, first: &Members) -> ServerSet {
     let asked: Vec<_> = first.addresses.iter().map(ask).collect();
     let mut answering = ServerSet::EMPTY;
     for (server, at, answer) in asked {
-        let answer = match answer.await {
-            Err(error) if rejects_index_query(&error) => client.read_stale([], Some(at.into())).await,
-            answer => answer,
-        };
         // Another server answers in place of a silent one.
-        if answer.is_ok_and(|answer| answer.server == at) {
+        if answer.await.is_ok_and(|answer| answer.server == at) {
             answering.insert(server);
         }
     }

@@ -3,12 +3,14 @@
 use std::time::Duration;
 
 use leasehold_engine::clock::to_duration;
-use leasehold_engine::internal::INDEX_QUERY;
+use leasehold_engine::error::Error;
+use leasehold_engine::host::INDEX_QUERY;
 use leasehold_engine::members::Members;
 use spec::{LocalTime, Slot};
 
-use super::{Client, ClientError};
+use super::Client;
 use crate::kv::router::Groups;
+use crate::pending::Pending;
 
 /// How often something that is awaited is looked at.
 pub(crate) const LOOK_EVERY: Duration = Duration::from_millis(100);
@@ -18,30 +20,17 @@ pub(crate) const LOOK_EVERY: Duration = Duration::from_millis(100);
 ///
 /// # Errors
 /// If the group has no majority, or is removed.
-pub async fn members(client: &Client) -> Result<Members, ClientError> {
+pub async fn members(client: &Client) -> Result<Members, Error> {
     let (as_of, _) = read_index(client).await?;
     members_since(client, as_of).await
 }
 
 /// Begins a linearizable read that needs no state machine.
-pub(crate) fn read_index(
-    client: &Client,
-) -> impl Future<Output = Result<(Slot, Vec<u8>), ClientError>> + use<> {
-    let (read, client) = (client.read_as_of(INDEX_QUERY), client.clone());
-    async move {
-        match read.await {
-            Err(error) if rejects_index_query(&error) => client.read_as_of([]).await,
-            read => read,
-        }
-    }
+pub(crate) fn read_index(client: &Client) -> Pending<(Slot, Vec<u8>)> {
+    client.read_as_of(INDEX_QUERY)
 }
 
-/// A server of 0.1.5 or earlier may do that. Every state machine answers the empty query.
-pub(crate) fn rejects_index_query(error: &ClientError) -> bool {
-    matches!(error, ClientError::Forbidden) || error.reason().is_some()
-}
-
-pub(crate) async fn members_since(client: &Client, as_of: Slot) -> Result<Members, ClientError> {
+pub(crate) async fn members_since(client: &Client, as_of: Slot) -> Result<Members, Error> {
     let begun = client.now().await;
     loop {
         let members = client.members().await?;

@@ -8,9 +8,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use leasehold_engine::clock::millis;
-use leasehold_engine::internal::{self, Paths};
+use leasehold_engine::error::Error;
 use leasehold_engine::names::Address;
 use leasehold_engine::rng::Rng;
+use leasehold_engine::server::{MEMBERS_POLL_EVERY, MEMBERS_REQUEST};
+use leasehold_engine::telemetry::Paths;
 use leasehold_engine::wire::{Answer, Ask, GROUP, Request, Response};
 use leasehold_transport::{Network, Udp};
 use litemap::LiteMap;
@@ -30,7 +32,7 @@ const SWEEP_EVERY: Span = millis(10);
 /// Interval between membership requests to all servers while searching: the list may be full of servers that are gone.
 const SEARCH_EVERY: Span = millis(500);
 /// The request number for the first group's members; the other groups' count down from it. No session uses these.
-const MEMBERS: u64 = internal::MEMBERS_REQUEST;
+const MEMBERS: u64 = MEMBERS_REQUEST;
 /// The request number for the store's directory, below those.
 const DIRECTORY: u64 = MEMBERS - (1 << u16::BITS);
 
@@ -157,7 +159,6 @@ impl<N: Network> Multiplexer<N> {
     }
 
     /// Drains the order channel. Returns false once it is closed.
-    #[doc(hidden)]
     pub fn take_orders(&mut self) -> bool {
         loop {
             match self.orders.try_recv() {
@@ -182,7 +183,6 @@ impl<N: Network> Multiplexer<N> {
     }
 
     /// Sends the requests that are due, waits, and handles the responses.
-    #[doc(hidden)]
     pub fn turn(&mut self) -> io::Result<()> {
         let now = self.link.now();
         for Lane { group, session, .. } in &mut self.lanes {
@@ -205,9 +205,9 @@ impl<N: Network> Multiplexer<N> {
             while let Some((number, failure)) = self.link.failures.pop() {
                 let place = Session::place_of(number);
                 if let Some(lane) = self.lanes.get_mut(place)
-                    && let Some(reason) = internal::fail(&mut lane.session, number, failure)
+                    && let Some(is_update) = lane.session.fail(number)
                 {
-                    self.end(place, Err(reason.into()));
+                    self.end(place, Err(failure.error(is_update)));
                 }
             }
             for response in responses {
@@ -230,7 +230,7 @@ impl<N: Network> Multiplexer<N> {
                 let is_stranger = leader.is_some_and(|leader| !self.link.knows(leader));
                 let outcome = session.on_response(response, now);
                 if is_stranger || (outcome.is_some() && self.learn_at <= now) {
-                    self.learn_at = now + internal::MEMBERS_POLL_EVERY;
+                    self.learn_at = now + MEMBERS_POLL_EVERY;
                     self.ask_for_members(server, GROUP);
                 }
                 if let Some(outcome) = outcome {
@@ -278,7 +278,7 @@ impl<N: Network> Multiplexer<N> {
             // Ending one begins the next that waits.
             while self.is_misrouted(&self.lanes[place]) {
                 self.lanes[place].session.give_up();
-                self.end(place, Err(ClientError::Removed(Slot::NONE)));
+                self.end(place, Err(ClientError::Removed(Slot::NONE).into()));
             }
         }
     }
@@ -309,7 +309,6 @@ impl<N: Network> Multiplexer<N> {
     }
 
     /// The next timer deadline, if any.
-    #[doc(hidden)]
     pub fn next_due(&self) -> Option<LocalTime> {
         let lanes = self.lanes.iter().filter_map(|lane| {
             let deadline = lane.current.as_ref()?.deadline;
@@ -361,7 +360,7 @@ impl<N: Network> Multiplexer<N> {
     }
 
     /// Reports an operation's result, and starts the next one in its lane.
-    fn end(&mut self, place: usize, ended: Result<Completion, ClientError>) {
+    fn end(&mut self, place: usize, ended: Result<Completion, Error>) {
         let Lane { group, current, session } = &mut self.lanes[place];
         let (id, current) = (*group, current.take());
         if let Some(Current { done, returns_to, .. }) = current {
@@ -402,7 +401,7 @@ impl<N: Network> Multiplexer<N> {
                 self.measured.lock().unwrap_or_else(PoisonError::into_inner).send_error = Some(error);
             }
             let error = self.link.refusal().map_or_else(|| late(timeout), ClientError::Refused);
-            self.end(place, Err(error));
+            self.end(place, Err(error.into()));
         }
         if now < self.sweep_at {
             return;
@@ -414,7 +413,7 @@ impl<N: Network> Multiplexer<N> {
                 waiting.into_iter().partition(|(_, deadline)| *deadline <= now);
             group.waiting = waiting;
             for (Order { done, timeout, .. }, _) in late {
-                let _ = done.send(Err(ClientError::NoAnswer(timeout))); // It was never sent.
+                let _ = done.send(Err(ClientError::NoAnswer(timeout).into())); // It was never sent.
             }
         }
     }
@@ -428,7 +427,8 @@ impl<N: Network> Multiplexer<N> {
                 ClientError::OutcomeUnknown(timeout)
             } else {
                 ClientError::Io(io::Error::new(error.kind(), error.to_string()))
-            }));
+            }
+            .into()));
         }
     }
 }

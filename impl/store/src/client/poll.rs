@@ -6,9 +6,9 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use leasehold_engine::clock::millis;
-use leasehold_engine::internal::Paths;
 use leasehold_engine::names::Address;
 use leasehold_engine::status::{Standing, Status};
+use leasehold_engine::telemetry::Paths;
 use leasehold_engine::wire::{Answer, Ask, GROUP, Request, Response, Settings};
 use spec::internal::handover::Doubt;
 use spec::{ServerId, Span};

@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use leasehold_engine::error::Error;
 use leasehold_engine::members::Foundation;
 use spec::shard::{DIRECTORY, GroupId, Move, Partition};
 use spec::{Refusal, ServerSet, Slot};
 
-use super::{Client, ClientError, Pending};
+use super::{Client, ClientError};
 use crate::kv::router::{self, Listing, Router, Unsteady};
 use crate::kv::{Action, Change, Entry, Outcome, Question, Reply, Step, Usage};
+use crate::pending::Pending;
 
 /// A client of the key-value store. If the store is sharded, each request goes to its key's group, and requests that span
 /// groups are atomic.
@@ -43,7 +45,7 @@ impl StoreClient {
         let put = Change::Put { key: key.as_ref().into(), value: value.as_ref().into() };
         self.order(put, |_, reply| match reply {
             Reply::Created | Reply::Replaced => Ok(()),
-            _ => Err(ClientError::Unexpected),
+            _ => Err(ClientError::Unexpected.into()),
         })
     }
 
@@ -100,7 +102,7 @@ impl StoreClient {
         let (router, key) = (self.0.clone(), key.as_ref().to_vec());
         Pending::begin(async move {
             match router.change_at(&key, &[revision], action).await? {
-                (_, router::OVER_QUOTA) => Err(ClientError::OverQuota),
+                (_, router::OVER_QUOTA) => Err(ClientError::OverQuota.into()),
                 (revision, reply) => Ok((revision, outcomes(reply)?.pop().ok_or(ClientError::Unexpected)?)),
             }
         })
@@ -132,7 +134,7 @@ impl StoreClient {
     }
 
     /// Reads several keys atomically. The steps must be read-only. Across groups this needs no right to write, but a client without
-    /// it gets [`ClientError::NoAnswer`] if its keys keep changing in several groups.
+    /// it gets `NoAnswer` if its keys keep changing in several groups.
     pub fn read(&self, steps: Vec<Step>) -> Pending<Vec<Outcome>> {
         self.ask(Question::Read(steps), outcomes)
     }
@@ -187,14 +189,14 @@ impl StoreClient {
 
     /// Creates an empty group on these servers, or by default on the first group's. Returns its number once it is up, or
     /// `None` if the cluster has had [`GROUPS_MAX`](crate::kv::GROUPS_MAX) groups. Servers that are no members of the first group
-    /// are refused as [`ClientError::NotTheseMembers`]. [`AddGroup`](crate::admin::Command::AddGroup) also checks that they are up.
+    /// get `Refused`. [`AddGroup`](crate::admin::Command::AddGroup) also checks that they are up.
     pub fn add_group(&self, voters: Option<ServerSet>) -> Pending<Option<GroupId>> {
         let router = self.0.clone();
         Pending::begin(async move {
             let members = super::membership::members(&router.reach().in_group(DIRECTORY)).await?;
             let strangers = voters.unwrap_or_default().without(members.epoch.membership.members().collect());
             if !strangers.is_empty() {
-                return Err(ClientError::NotTheseMembers(Refusal::Missing(strangers)));
+                return Err(ClientError::NotTheseMembers(Refusal::Missing(strangers)).into());
             }
             let like = Foundation::like(&members);
             let foundation = if let Some(voters) = voters { like.at(voters) } else { like };
@@ -234,7 +236,7 @@ impl StoreClient {
         &self,
         partitions: &[Partition],
         way: Move,
-    ) -> Result<Option<usize>, ClientError> {
+    ) -> Result<Option<usize>, Error> {
         self.0.move_in_pages(partitions, way).await
     }
 
@@ -242,7 +244,7 @@ impl StoreClient {
     /// repeats no revision or fencing token of the lost one. Call it before the keys are written. Calling it again does no harm.
     ///
     /// Revisions are then no longer log slots, which [`Client::watch`] and [`Client::propose`] go on using. A value of 2⁴⁸ or more
-    /// is refused as [`ClientError::Unexpected`].
+    /// gets `Incompatible`.
     pub fn raise_revisions(&self, at_least: Slot) -> Pending<()> {
         let router = self.0.clone();
         Pending::begin(async move {
@@ -267,21 +269,17 @@ impl StoreClient {
         })
     }
 
-    fn order<T: 'static>(
-        &self,
-        change: Change,
-        read: fn(Slot, Reply) -> Result<T, ClientError>,
-    ) -> Pending<T> {
+    fn order<T: 'static>(&self, change: Change, read: fn(Slot, Reply) -> Result<T, Error>) -> Pending<T> {
         let router = self.0.clone();
         Pending::begin(async move {
             match router.change(change).await? {
-                (_, router::OVER_QUOTA) => Err(ClientError::OverQuota),
+                (_, router::OVER_QUOTA) => Err(ClientError::OverQuota.into()),
                 (revision, reply) => read(revision, reply),
             }
         })
     }
 
-    fn ask<T: 'static>(&self, question: Question, read: fn(Reply) -> Result<T, ClientError>) -> Pending<T> {
+    fn ask<T: 'static>(&self, question: Question, read: fn(Reply) -> Result<T, Error>) -> Pending<T> {
         let router = self.0.clone();
         Pending::begin(async move { read(router.ask(question).await?) })
     }
@@ -289,30 +287,34 @@ impl StoreClient {
 
 /// The error of an operation of several updates. That one request changed nothing does not mean that the earlier ones did not. Such an
 /// operation begins with a read, so that a cluster which does not answer at all is still reported as unchanged.
-fn midway(error: ClientError) -> ClientError {
-    if let ClientError::NoAnswer(timeout) = error { ClientError::OutcomeUnknown(timeout) } else { error }
-}
-
-fn outcomes(reply: Reply) -> Result<Vec<Outcome>, ClientError> {
-    match reply {
-        Reply::Outcomes(outcomes) => Ok(outcomes),
-        _ => Err(ClientError::Unexpected),
+fn midway(error: Error) -> Error {
+    if let Some(&ClientError::NoAnswer(timeout)) = error.downcast_ref() {
+        ClientError::OutcomeUnknown(timeout).into()
+    } else {
+        error
     }
 }
 
-fn found(reply: Reply) -> Result<Option<Vec<u8>>, ClientError> {
+fn outcomes(reply: Reply) -> Result<Vec<Outcome>, Error> {
+    match reply {
+        Reply::Outcomes(outcomes) => Ok(outcomes),
+        _ => Err(ClientError::Unexpected.into()),
+    }
+}
+
+fn found(reply: Reply) -> Result<Option<Vec<u8>>, Error> {
     match reply {
         Reply::Found(value) => Ok(Some(value)),
         Reply::NotFound => Ok(None),
-        _ => Err(ClientError::Unexpected),
+        _ => Err(ClientError::Unexpected.into()),
     }
 }
 
 /// Whether a conditional change was applied.
-fn happened(reply: &Reply) -> Result<bool, ClientError> {
+fn happened(reply: &Reply) -> Result<bool, Error> {
     match reply {
         Reply::Swapped | Reply::Deleted => Ok(true),
         Reply::Found(_) | Reply::NotFound => Ok(false),
-        _ => Err(ClientError::Unexpected),
+        _ => Err(ClientError::Unexpected.into()),
     }
 }

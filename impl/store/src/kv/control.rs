@@ -34,7 +34,7 @@ pub enum Control {
     Adopt(Quota),
 }
 
-/// A query that earlier releases lack.
+/// A query about the store itself.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Inquiry {

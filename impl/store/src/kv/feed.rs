@@ -3,7 +3,7 @@
 //! Both begin with a tag that no question and no reply has. So a release without them answers
 //! [`Reply::Malformed`](super::Reply::Malformed), and a client can tell.
 
-use leasehold_engine::state_machine::{AppliedLog, StateMachine};
+use leasehold_engine::state_machine::{AppliedLog, Extension, StateMachine};
 use serde::{Deserialize, Serialize};
 use spec::Slot;
 
@@ -28,7 +28,7 @@ pub(crate) enum Query<'a> {
     Effects { first: Slot, offset: usize },
     /// Asks for the next records with a prefix.
     Page { prefix: &'a [u8], after: Option<&'a [u8]> },
-    /// Asks for the keys with which the next pages would end now. Releases up to 0.1.3 lack this and the next.
+    /// Asks for the keys with which the next pages would end now.
     Bounds { prefix: &'a [u8], after: Option<&'a [u8]> },
     /// Like `Page`, up to one of those keys.
     Range { prefix: &'a [u8], after: Option<&'a [u8]>, last: Option<&'a [u8]> },
@@ -79,28 +79,10 @@ impl Answer {
     }
 }
 
-/// Whether a machine is the store, or wraps it and forwards its [extension](StateMachine::extension).
-///
-/// Only then does it answer a query of the change feed as the store does. Asking, unlike a look at the type, also recognises
-/// wrappers that forward the extension's methods one by one. No other machine's `query` is called.
+/// Whether a machine is the store, or wraps the store and forwards its extension.
 #[must_use]
 pub fn is_store(machine: &dyn StateMachine) -> bool {
-    struct Empty;
-    impl AppliedLog for Empty {
-        fn first(&self) -> Slot {
-            Slot(1)
-        }
-
-        fn last(&self) -> Slot {
-            Slot::NONE
-        }
-
-        fn noted(&self, _: Slot) -> Option<(&[u8], &[u8])> {
-            None
-        }
-    }
-    let query = Query::Effects { first: Slot::NONE, offset: 0 };
-    machine.query_log(&query.encode(), &Empty) == Some(Answer::Trimmed(Slot(1)).encode())
+    machine.extension().is_some_and(Extension::is_store)
 }
 
 /// What kind of [`Change`](super::Change) an update is, by its tag. Decoding it again would slow every write.

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use leasehold_transport::internal::append;
+use leasehold_transport::append;
 use serde::{Deserialize, Serialize};
 use spec::Slot;
 use spec::shard::{GroupId, Part, TransactionId};

@@ -63,6 +63,7 @@ pub(super) fn needs_operator(update: &[u8]) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use leasehold_engine::state_machine::Extension;
     use leasehold_engine::state_machine::StateMachine;
     use spec::shard::{Move, TransactionId};
     use spec::{Membership, ServerId, ServerSet, Slot};
@@ -80,11 +81,11 @@ mod tests {
     fn the_directory_keeps_the_latest_members_once_every_server_can() {
         let (mut store, record) =
             (Store::shard(0, 2), |group, name| Placement { group, epoch: epoch(name) }.encode());
-        assert_eq!(store.record_members(1, &epoch(5)), None);
+        assert_eq!(store.record_epoch(1, &epoch(5)), None);
         assert_eq!(store.apply(Slot(1), &record(1, 5)), Reply::Malformed.encode());
-        assert_eq!(store.recorded_members(), []);
+        assert_eq!(store.recorded_epochs(), []);
         store.apply(Slot(2), &Control::Begin(1 << 20).encode());
-        assert_eq!(store.record_members(1, &epoch(5)), Some(record(1, 5)));
+        assert_eq!(store.record_epoch(1, &epoch(5)), Some(record(1, 5)));
         for (slot, update) in
             (3..).zip([record(1, 5), record(1, 9), record(1, 7), record(2, 11), record(0, 11)])
         {
@@ -92,7 +93,7 @@ mod tests {
         }
         let mut restored = Store::shard(0, 2);
         restored.restore(&store.snapshot().unwrap()).unwrap();
-        assert_eq!(restored.recorded_members(), [(1, epoch(9))]);
+        assert_eq!(restored.recorded_epochs(), [(1, epoch(9))]);
     }
 
     #[test]

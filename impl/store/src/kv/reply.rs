@@ -1,6 +1,7 @@
 //! The store's replies.
 
-use leasehold_transport::internal::append;
+use leasehold_transport::append;
+use leasehold_transport::datagram::Undecodable;
 use serde::{Deserialize, Serialize};
 use spec::Slot;
 use spec::shard::{GroupId, Partition, TransactionId};
@@ -169,8 +170,8 @@ impl Reply {
     ///
     /// # Errors
     /// If the server runs another state machine, or another version of this one.
-    pub fn decode(bytes: &[u8]) -> Result<Self, postcard::Error> {
-        postcard::from_bytes(bytes)
+    pub fn decode(bytes: &[u8]) -> Result<Self, Undecodable> {
+        postcard::from_bytes(bytes).map_err(|_| Undecodable)
     }
 }
 

@@ -318,7 +318,7 @@ impl<B: AsRef<[u8]>> Change<B> {
     #[must_use]
     pub fn encode_into(&self, mut buffer: Vec<u8>) -> Vec<u8> {
         buffer.clear();
-        leasehold_transport::internal::append(&mut buffer, self);
+        leasehold_transport::append(&mut buffer, self);
         buffer
     }
 

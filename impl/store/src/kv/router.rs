@@ -18,6 +18,7 @@ use std::future::Future;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
+use leasehold_engine::error::{Error, ErrorKind};
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId};
 
@@ -39,12 +40,11 @@ const PAUSE_MAX: Duration = Duration::from_millis(20);
 
 /// Access to the groups, from a client or from a server that hosts them all. Requests are sent eagerly.
 pub trait Groups: Clone + Send + Sync + 'static {
-    type Error: Send + 'static;
     /// Proposes a change. Resolves to its slot and the store's reply.
-    fn propose(&self, group: GroupId, change: Vec<u8>) -> Pending<(Slot, Vec<u8>), Self::Error>;
-    fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>, Self::Error>;
+    fn propose(&self, group: GroupId, change: Vec<u8>) -> Pending<(Slot, Vec<u8>)>;
+    fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>>;
     /// Asks any one replica, which needs no majority.
-    fn read_any(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>, Self::Error> {
+    fn read_any(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>> {
         self.read(group, question)
     }
     fn pause(&self, length: Duration) -> impl Future<Output = ()> + Send;
@@ -56,11 +56,9 @@ pub trait Groups: Clone + Send + Sync + 'static {
     }
 
     /// The error for a timeout that changed nothing.
-    fn late(&self) -> Self::Error;
+    fn late(&self) -> Error;
     /// The error for a reply that does not match the request.
-    fn unexpected() -> Self::Error;
-    /// Whether the error means that the group was removed, and the request changed nothing.
-    fn is_removed(error: &Self::Error) -> bool;
+    fn unexpected() -> Error;
 }
 
 /// Routes keys to groups. Clones share the cached directory.
@@ -151,7 +149,7 @@ impl<G> Router<G> {
 impl<G: Groups> Router<G> {
     /// Executes a change. Returns its revision and the store's reply. A cross-group change has no single revision: read its keys
     /// to get theirs. A change that the quota refuses gets [`OVER_QUOTA`].
-    pub async fn change(&self, change: Change) -> Result<(Slot, Reply), G::Error> {
+    pub async fn change(&self, change: Change) -> Result<(Slot, Reply), Error> {
         let mut waited = Duration::ZERO;
         loop {
             let (group, slot, reply) = match (self.only_group(change.named()), &change) {
@@ -177,7 +175,7 @@ impl<G: Groups> Router<G> {
         key: &[u8],
         revisions: &[Slot],
         action: Action,
-    ) -> Result<(Slot, Reply), G::Error> {
+    ) -> Result<(Slot, Reply), Error> {
         let Reply::Outcomes(outcomes) = self.ask(Question::Read(vec![Step::new(key, Action::Look)])).await?
         else {
             return Err(G::unexpected());
@@ -221,7 +219,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Refreshes the directory and returns the owner of each partition.
-    pub async fn partitions(&self) -> Result<Vec<GroupId>, G::Error> {
+    pub async fn partitions(&self) -> Result<Vec<GroupId>, Error> {
         self.learn().await?;
         Ok(self.read_directory(|directory| {
             (0..partitions(directory.initial_groups)).map(|partition| directory.owner(partition)).collect()
@@ -229,7 +227,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Answers a question.
-    pub async fn ask(&self, question: Question) -> Result<Reply, G::Error> {
+    pub async fn ask(&self, question: Question) -> Result<Reply, Error> {
         let mut waited = Duration::ZERO;
         let keys: Vec<&[u8]> = match &question {
             Question::Get { key } => vec![key],
@@ -264,16 +262,16 @@ impl<G: Groups> Router<G> {
         }
     }
 
-    async fn propose(&self, group: GroupId, change: Vec<u8>) -> Result<(Slot, Reply), G::Error> {
+    async fn propose(&self, group: GroupId, change: Vec<u8>) -> Result<(Slot, Reply), Error> {
         decode_applied::<G>(self.groups.propose(group, change).await)
     }
 
-    async fn question(&self, group: GroupId, question: Vec<u8>) -> Result<Reply, G::Error> {
+    async fn question(&self, group: GroupId, question: Vec<u8>) -> Result<Reply, Error> {
         decode::<G>(self.groups.read(group, question).await)
     }
 
     /// Handles a denial. Returns whether to retry the request.
-    async fn heed(&self, group: GroupId, reply: &Reply, waited: &mut Duration) -> Result<bool, G::Error> {
+    async fn heed(&self, group: GroupId, reply: &Reply, waited: &mut Duration) -> Result<bool, Error> {
         match *reply {
             OVER_QUOTA | MOVED => return Ok(false),
             Reply::Elsewhere { .. } | Reply::Apart { .. } => {
@@ -289,7 +287,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Sleeps, or fails if the total wait has reached the timeout.
-    async fn rest(&self, length: Duration, waited: &mut Duration) -> Result<(), G::Error> {
+    async fn rest(&self, length: Duration, waited: &mut Duration) -> Result<(), Error> {
         if *waited >= self.groups.timeout() {
             return Err(self.groups.late());
         }
@@ -309,14 +307,14 @@ pub const MOVED: Reply = Reply::Elsewhere { shards: u16::MAX };
 /// store gives this reply itself.
 pub const OVER_QUOTA: Reply = Reply::Apart { shards: 0 };
 
-fn decode<G: Groups>(answer: Result<Vec<u8>, G::Error>) -> Result<Reply, G::Error> {
+fn decode<G: Groups>(answer: Result<Vec<u8>, Error>) -> Result<Reply, Error> {
     decode_applied::<G>(answer.map(|reply| (Slot::NONE, reply))).map(|(_, reply)| reply)
 }
 
 /// Decodes a result. Its slot is replaced by its revision if the store has added that.
-fn decode_applied<G: Groups>(answer: Result<(Slot, Vec<u8>), G::Error>) -> Result<(Slot, Reply), G::Error> {
+fn decode_applied<G: Groups>(answer: Result<(Slot, Vec<u8>), Error>) -> Result<(Slot, Reply), Error> {
     let (slot, reply) = match answer {
-        Err(error) if G::is_removed(&error) => return Ok((Slot::NONE, REMOVED)),
+        Err(error) if error.kind() == ErrorKind::Removed => return Ok((Slot::NONE, REMOVED)),
         answer => answer?,
     };
     Ok(match Trailer::split(&reply).ok_or_else(G::unexpected)? {

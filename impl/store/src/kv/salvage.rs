@@ -62,7 +62,8 @@ impl StateMachine for Replay {
         let open = self.store.sharing.shard.prepared().keys();
         self.prepared_at = open.filter_map(|&id| Some((id, self.leaving(id)?.1))).collect();
         let (leaving, before, mut notes) = (self.leaving(id), self.store.records.clone(), Vec::new());
-        let result = self.store.apply_with_notes(slot, update, &mut notes);
+        let result = self.store.apply(slot, update);
+        notes.extend_from_slice(self.store.notes(slot));
         let applied = Applied::decode(self.store.sharing.shard.group(), slot, &[], &notes);
         let Some((Applied { commit: Some(_), effects, .. }, (partitions, revision))) = applied.zip(leaving)
         else {

@@ -185,7 +185,7 @@ struct Writer<'a> {
 impl Writer<'_> {
     fn value(&mut self, value: &impl Serialize) -> io::Result<()> {
         self.buffer.clear();
-        self.buffer = postcard::to_extend(value, std::mem::take(&mut self.buffer)).map_err(invalid)?;
+        leasehold_transport::append(&mut self.buffer, value);
         self.to.write_all(&self.buffer)
     }
 

@@ -1,7 +1,7 @@
 use std::collections::BTreeMap;
 
 use leasehold_engine::clock::{NANOS_PER_MILLI, millis};
-use leasehold_engine::internal::switch_of_store;
+use leasehold_engine::host::switch_of_store;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_transport::MESSAGE_BYTES_MAX;

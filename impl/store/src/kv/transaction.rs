@@ -136,7 +136,7 @@ impl Store {
             let named = part.keys.iter().filter(|(partition, _)| leaves(partition));
             named.flat_map(|(_, keys)| keys).cloned().collect()
         } else if part.moves.values().any(is_out) {
-            // The router of an earlier release names none, so the whole store is searched.
+            // A log entry of an earlier release names none, so the whole store is searched.
             let keys = self.records.iter().map(Record::key);
             keys.filter(|key| leaves(&self.sharing.partition(key))).map(<[u8]>::to_vec).collect()
         } else {

@@ -69,25 +69,6 @@ impl BenchDirectory {
         Ok(Self { path, is_in_memory, notice })
     }
 
-    /// A directory in memory, to measure everything but the disk.
-    ///
-    /// # Errors
-    /// If none of the usual places is in memory and can be written.
-    pub fn in_memory() -> Result<Self, Failure> {
-        let usual = [
-            Some("/dev/shm".into()),
-            env::var_os("XDG_RUNTIME_DIR").map(PathBuf::from),
-            Some(env::temp_dir()),
-        ];
-        let mut usable = usual.into_iter().flatten().filter_map(|path| Self::named(&path).ok());
-        usable.find(|directory| directory.is_in_memory).ok_or_else(|| {
-            Failure::runtime(
-                "neither /dev/shm, $XDG_RUNTIME_DIR nor the temporary directory is a tmpfs that can be written: \
-                 mount one, and name it as the directory for the data",
-            )
-        })
-    }
-
     fn on_disk(default: &Path, others: impl IntoIterator<Item = PathBuf>) -> Result<Self, Failure> {
         let remedy = format!("{} names another directory", Self::VARIABLE);
         let default = Self::named(default)

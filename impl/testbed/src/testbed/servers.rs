@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::{env, fs};
 
-use leasehold_node::config::{Configuration, NodeConfig};
+use leasehold_node::config::NodeConfig;
 use leasehold_node::data;
 use leasehold_node::exit::Failure;
 use leasehold_store::client::Destination;
@@ -135,7 +135,7 @@ impl LocalServers {
     /// # Errors
     /// If the configuration cannot be used, or the disk fails.
     pub fn init(&self, server: u8) -> Result<(), Failure> {
-        data::init(&self.config(server)?).map_err(|error| Failure::new(error.exit(), error))
+        data::init(&self.config(server)?).map_err(Failure::from)
     }
 
     /// Starts a stopped server using the current executable, which must support
@@ -253,7 +253,7 @@ impl LocalServers {
     }
 
     fn config(&self, server: u8) -> Result<NodeConfig, Failure> {
-        Ok(Configuration::load(&self.config_path(server)).map_err(Failure::runtime)?.base)
+        Ok(NodeConfig::load(&self.config_path(server)).map_err(Failure::runtime)?)
     }
 
     /// The destination for a client of these servers.

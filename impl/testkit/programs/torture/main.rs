@@ -19,8 +19,8 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use clap::{Parser, ValueEnum};
-use leasehold::exit::Exit;
-use leasehold::load::{self, Load};
+use leasehold_node::exit::Exit;
+use leasehold_testbed::load::{self, Load};
 
 use recipes::{Clients, Lease, RECIPES, Recipe, Scene};
 use report::Row;

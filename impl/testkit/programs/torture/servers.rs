@@ -12,7 +12,7 @@ use std::{env, mem};
 
 use leasehold::client::Destination;
 use leasehold::spec::SERVERS_MAX;
-use leasehold::testbed::LocalServers;
+use leasehold_testbed::testbed::LocalServers;
 use rustix::fs::{FallocateFlags, fallocate};
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, kill_process};

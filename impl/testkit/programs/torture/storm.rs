@@ -26,10 +26,10 @@ use std::thread::{ScopedJoinHandle, scope, sleep};
 use std::time::{Duration, Instant};
 
 use leasehold::client::{Client, poll_group};
-use leasehold::load::{self, Load};
-use leasehold::rng::Rng;
 use leasehold::spec::{ServerId, ServerSet};
 use leasehold::status::Status;
+use leasehold_engine::rng::Rng;
+use leasehold_testbed::load::{self, Load};
 
 use crate::servers::{Servers, trace};
 use crate::{FIRST_ANSWER_TIMEOUT, LOAD_MAX, net};

@@ -135,6 +135,13 @@ impl<M: StateMachine + 'static> Simulation<M> {
         self
     }
 
+    /// Lets some seeds begin with a restored backup, and one machine hang in others.
+    #[must_use]
+    pub fn harsh(mut self) -> Self {
+        self.subject.is_harsh = true;
+        self
+    }
+
     /// The number of groups, from 1 to 8: one by default. With more, the machine runs behind all of them in a
     /// [merged order](leasehold_node::merged), and each client's updates must also keep their order. Some runs make one
     /// executor slow. As with one group, the members change if [`Self::faults`] includes [`Fault::OtherMembers`].

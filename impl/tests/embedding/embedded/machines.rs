@@ -10,13 +10,16 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64};
 use std::sync::{Arc, Mutex, OnceLock, mpsc};
 
-use leasehold::Reason;
-use leasehold::node::{Handle, Node, NodeError, Notice};
-use leasehold::server::Stopped;
+use leasehold::ErrorKind;
+use leasehold::node::{Handle, Node, Notice};
 use leasehold::spec::{LocalTime, ServerId, Slot};
 use leasehold::state_machine::{ANSWER_BYTES_MAX, NotASnapshot, StateMachine};
 use leasehold::status::Standing;
-use leasehold::telemetry::Event;
+use leasehold_engine::failure::Failure;
+use leasehold_engine::host::NodeError;
+use leasehold_engine::reason::Reason;
+use leasehold_engine::server::Stopped;
+use leasehold_engine::telemetry::Event;
 
 use crate::support::{Cluster, TIMEOUT, wait_for, wait_until};
 
@@ -174,12 +177,12 @@ impl Counters {
         };
         let node = match self.cluster.config(id) {
             config if config.groups == 1 => Node::start_with(&config, machine, notify),
-            config => Node::start_merged(&config.into(), machine, notify),
+            config => Node::start_merged(&config, machine, notify),
         };
         self.nodes.insert(id, node.unwrap());
     }
 
-    fn stop(&mut self, id: u8) -> Result<(), Stopped> {
+    fn stop(&mut self, id: u8) -> Result<(), leasehold::Error> {
         self.nodes.remove(&id).unwrap().stop()
     }
 
@@ -195,7 +198,7 @@ impl Counters {
             self.add(wrong, 1);
             self.nodes[&wrong].is_finished()
         });
-        assert_matches!(self.stop(wrong), Err(Stopped::Diverged(_)));
+        assert_matches!(self.stop(wrong), Err(ref error) if matches!(error.downcast_ref(), Some(Stopped::Diverged(_))));
         self.nodes.into_values().for_each(|node| node.stop().unwrap());
     }
 }
@@ -288,7 +291,7 @@ fn a_full_backlog_makes_the_node_busy_and_loses_nothing() {
         accepted.push(node.propose(vec![0xFF; 1_000_000]));
         wait_until("it is chosen", || index >= 68 || node.status().unwrap().counters.applied > before);
     }
-    assert_eq!(accepted.pop().unwrap().wait(), Err(NodeError::Busy));
+    assert_eq!(accepted.pop().unwrap().wait(), Err(NodeError::Busy.into()));
     assert_eq!(node.status().unwrap().counters.applied, 2 + 68, "the switch, one update and 64 MiB");
     all.knobs[&0].hang_in("");
     assert_eq!(accepted.into_iter().filter_map(|it| it.wait().ok()).count(), 2 * 68);
@@ -302,22 +305,18 @@ fn long_answers_arrive_and_bad_reads_fail_by_name_wherever_they_are_asked() {
     let (client, leader, bytes) = (all.cluster.client(), all.cluster.leader(), 2 * ANSWER_BYTES_MAX);
     assert_eq!(client.read(ANSWER_BYTES_MAX.to_string()).wait().unwrap().len(), ANSWER_BYTES_MAX);
     assert_eq!(client.propose("2000000").wait().unwrap().1.len(), 2_000_000);
-    assert_eq!(client.read("panic").wait().unwrap_err().reason(), Some(Reason::QueryPanicked));
-    assert_eq!(
-        client.read(bytes.to_string()).wait().unwrap_err().reason(),
-        Some(Reason::AnswerTooLong(bytes))
-    );
+    assert_eq!(client.read("panic").wait().unwrap_err().kind(), ErrorKind::QueryPanicked);
+    assert_eq!(client.read(bytes.to_string()).wait().unwrap_err(), Failure::TooLong { bytes }.error(false));
     for id in [leader, (leader + 1) % 3, 3] {
         let read = |query: &str| all.nodes[&id].read(query).wait().map(|it| it.len());
-        assert_eq!((read("2000000"), read("panic")), (Ok(2_000_000), Err(NodeError::Stopped)));
+        assert_eq!((read("2000000"), read("panic")), (Ok(2_000_000), Err(Failure::Panicked.error(false))));
         // Whichever server leads by now has no limit for its own program.
-        let refused = Err(NodeError::TooLong { bytes, max: ANSWER_BYTES_MAX });
-        assert!([refused, if id < 3 { Ok(bytes) } else { refused }].contains(&read(&bytes.to_string())));
+        let refused = Err(Failure::TooLong { bytes }.error(false));
+        assert!(
+            [refused.clone(), if id < 3 { Ok(bytes) } else { refused }].contains(&read(&bytes.to_string()))
+        );
     }
-    assert_eq!(
-        client.propose(bytes.to_string()).wait().unwrap_err().reason(),
-        Some(Reason::ResultTooLong(bytes))
-    );
+    assert_eq!(client.propose(bytes.to_string()).wait().unwrap_err(), Failure::TooLong { bytes }.error(true));
     assert_eq!(client.propose("").wait().unwrap().1, b"3 by 0");
     assert!(!all.nodes.values().any(Node::is_finished));
 }
@@ -327,8 +326,10 @@ fn a_machine_that_waits_for_itself_is_refused_and_a_program_hears_of_its_panic()
     let all = Counters::of(1, 0, None);
     let (knobs, node) = (&all.knobs[&0], &all.nodes[&0]);
     knobs.handle.set(node.handle()).unwrap();
-    wait_until("the standby answers", || node.propose("call").wait().unwrap().1 == b"true Err(Stopped)");
-    assert_eq!(node.propose("panic").wait(), Err(NodeError::OutcomeUnknown));
+    wait_until("the standby answers", || {
+        node.propose("call").wait().unwrap().1.starts_with(b"true Err(Stopped:")
+    });
+    assert_eq!(node.propose("panic").wait(), Err(NodeError::OutcomeUnknown.into()));
     assert!(!node.is_serving() && node.report().is_none() && node.status().is_none());
     wait_until("it is told", || knobs.was_told("stopped (view"));
     assert!(knobs.was_told("after a panic"));
@@ -390,5 +391,5 @@ fn a_machine_on_its_own_disk_is_neither_replayed_nor_restored_and_is_still_compa
 fn a_disk_of_another_cluster_stops_its_server() {
     let mut all = Counters::of(1, 0, Some([500, 7]));
     wait_until("it stops", || all.nodes[&0].is_finished());
-    assert_eq!(all.stop(0).unwrap_err().reason(), Some(Reason::MachineNotEmpty));
+    assert_eq!(all.stop(0).unwrap_err().downcast_ref::<Reason>().cloned(), Some(Reason::MachineNotEmpty));
 }

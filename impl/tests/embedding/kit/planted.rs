@@ -228,8 +228,9 @@ impl<const PLANTED: bool> StateMachine for Timer<PLANTED> {
         Some(b"tick".into())
     }
 
-    fn note_time(&mut self, now: LocalTime) {
+    fn note_time(&mut self, now: LocalTime) -> bool {
         self.now = now.0;
+        true
     }
 }
 

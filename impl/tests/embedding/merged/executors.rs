@@ -5,10 +5,10 @@ use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use leasehold::merged::{Client, Error};
-use leasehold::server::Stopped;
+use leasehold::merged::Client;
 use leasehold::state_machine::ANSWER_BYTES_MAX;
-use leasehold::{Node, Reason, StateMachine};
+use leasehold::{ErrorKind, Node, StateMachine};
+use leasehold_engine::server::Stopped;
 use spec::Slot;
 
 use crate::support::{Cluster, wait_until};
@@ -49,7 +49,7 @@ fn start() -> Executors {
     let start = |(server, machine): (u8, &Machine)| {
         cluster.init(server);
         let said = Arc::clone(&said);
-        Node::start_merged(&cluster.config(server).into(), machine.clone(), move |notice| {
+        Node::start_merged(&cluster.config(server), machine.clone(), move |notice| {
             said.lock().unwrap().push_str(&format!("{server}: {notice}\n"));
         })
         .unwrap()
@@ -87,15 +87,15 @@ fn a_query_that_outlasts_its_requests_is_answered() {
 #[test]
 fn a_panic_in_a_query_or_too_long_an_answer_fails_only_that_request() {
     let (it, too_long) = (start(), (ANSWER_BYTES_MAX + 1).to_string());
-    assert_matches!(it.client.read("panic").wait(), Err(Error::Failed(Reason::QueryPanicked)));
+    assert_matches!(it.client.read("panic").wait(), Err(ref error) if error.kind() == ErrorKind::QueryPanicked);
     assert!(it.nodes.iter().all(|node| node.read("panic").wait().is_err()));
-    assert_matches!(it.client.read(&too_long).wait(), Err(Error::Failed(Reason::AnswerTooLong(_))));
+    assert_matches!(it.client.read(&too_long).wait(), Err(ref error) if error.kind() == ErrorKind::TooLong && error.to_string().contains("answer too long"));
     assert_eq!(it.client.read("2000000").wait().unwrap().len(), 2_000_000);
 
     let [long, refused, short] = ["2000000", &too_long, ""].map(|update| it.client.propose(update));
     assert_eq!(long.wait().unwrap().1.len(), 2_000_000);
     let error = refused.wait().unwrap_err();
-    assert!(matches!(error, Error::Failed(Reason::ResultTooLong(_))) && error.may_be_applied());
+    assert!(error.kind() == ErrorKind::ResultLost && error.may_be_applied());
     assert_eq!(short.wait().unwrap().1, b"3");
     assert!(it.nodes.iter().all(|node| node.read("").wait().unwrap() == b"3"));
 }
@@ -106,6 +106,6 @@ fn a_miscounting_executor_stops_as_diverged() {
     it.machines[2].count.store(1_000, SeqCst);
     it.nodes[0].propose("").wait().unwrap();
     wait_until("it halts", || it.nodes[2].is_finished());
-    assert_matches!(it.nodes.remove(2).stop(), Err(Stopped::Diverged(_)));
+    assert_matches!(it.nodes.remove(2).stop(), Err(ref error) if matches!(error.downcast_ref(), Some(Stopped::Diverged(_))));
     assert_eq!(it.client.propose("").wait().unwrap().1, b"2");
 }

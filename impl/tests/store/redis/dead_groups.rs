@@ -6,10 +6,11 @@ use std::process::Stdio;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use std::thread::scope;
 
-use leasehold::kv::{Action, Change, Outcome, Prepare, Step, partition_of};
+use leasehold::kv::{Action, Change, Outcome, Step, partition_of};
 use leasehold::spec::Slot;
 use leasehold::spec::shard::{GroupId, Move, TransactionId};
 use leasehold::testbed::free_addresses;
+use leasehold_store::kv::Prepare;
 
 use super::resp::Connection;
 use crate::support::http::request;

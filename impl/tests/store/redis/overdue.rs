@@ -20,8 +20,8 @@ impl StateMachine for WithoutTicks {
         self.0.query(query)
     }
 
-    fn note_time(&mut self, now: LocalTime) {
-        self.0.note_time(now);
+    fn note_time(&mut self, now: LocalTime) -> bool {
+        self.0.note_time(now)
     }
 
     fn extension(&self) -> Option<&dyn Extension> {

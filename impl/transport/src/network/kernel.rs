@@ -114,7 +114,7 @@ impl KernelSocket {
             let (socket, mut parts) = (self.socket.as_raw_fd(), [IoSliceMut::new(buffer)]);
             let message = match recvmsg(socket, &mut parts, Some(&mut self.control), MsgFlags::empty()) {
                 Ok(message) => message,
-                // Refused: an earlier datagram went to a server that is down. This socket is fine.
+                // Linux reports a refusal only with an error queue, which is off. Elsewhere it means that a peer is down.
                 Err(Errno::EAGAIN | Errno::EINTR | Errno::ECONNREFUSED) => return Ok(None),
                 Err(error) => return Err(error.into()),
             };

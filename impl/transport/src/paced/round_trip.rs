@@ -1,4 +1,4 @@
-//! Estimates a path's round trip, and the timeouts that follow from it (RFC 9002, sections 5 and 6).
+//! Estimates a path's round trip, and the timeouts that follow from it (after RFC 9002, sections 5 and 6).
 
 use std::time::Duration;
 

@@ -189,9 +189,8 @@ fn load<T: FromStr<Err = NotAKey>>(what: &'static str, path: &Path) -> Result<T,
     }
     let mut bytes = Vec::new();
     File::open(path).and_then(|file| file.take(FILE_BYTES_MAX).read_to_end(&mut bytes)).map_err(unread)?;
-    let text = text_of(&bytes);
-    let key = text.trim_matches(|letter: char| letter.is_whitespace() || letter == '\u{feff}');
-    key.parse().map_err(|source| KeyFileError::Content { path: path.to_owned(), source })
+    let (text, ..) = encoding_rs::UTF_8.decode(&bytes); // The parser refuses what stands for damaged bytes.
+    text.trim().parse().map_err(|source| KeyFileError::Content { path: path.to_owned(), source })
 }
 
 /// Kubernetes and systemd hand a secret to a service as a read-only file of root's that the service's group may read.
@@ -199,28 +198,13 @@ fn is_exposed(mode: u32, owner: u32) -> bool {
     mode & if owner == 0 { OTHERS & !GROUP_READS } else { OTHERS } != 0
 }
 
-/// Decodes UTF-8, or UTF-16 with a byte order mark, as PowerShell's `>` writes it.
-fn text_of(bytes: &[u8]) -> String {
-    // A line feed that another program has appended is no whole code unit.
-    let units = bytes.as_chunks::<2>().0.as_flattened();
-    match bytes {
-        [0xFF, 0xFE, ..] => String::from_utf16le_lossy(units),
-        [0xFE, 0xFF, ..] => String::from_utf16be_lossy(units),
-        _ => String::from_utf8_lossy(bytes).into_owned(),
-    }
-}
-
 fn save(path: &Path, kind: &str, bytes: &[u8; KEY_BYTES]) -> Result<(), KeyFileError> {
     let written =
         OpenOptions::new().write(true).create_new(true).mode(0o600).open(path).and_then(|mut file| {
-            writeln!(file, "{kind}:{}", hex(bytes))?;
+            writeln!(file, "{kind}:{}", const_hex::encode(bytes))?;
             file.sync_all()
         });
     written.map_err(|source| KeyFileError::Write { path: path.to_owned(), source })
-}
-
-pub(super) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 fn parse(kind: &'static str, text: &str) -> Result<[u8; KEY_BYTES], NotAKey> {
@@ -244,15 +228,7 @@ fn parse(kind: &'static str, text: &str) -> Result<[u8; KEY_BYTES], NotAKey> {
     if let Some(at) = digits.chars().position(|digit| !digit.is_ascii_hexdigit()) {
         return Err(refuse(format!("has a non-hex character at position {} after the colon", at + 1)));
     }
-    if digits.len() != KEY_BYTES * 2 {
-        return Err(refuse(format!("has {} digits", digits.len())));
-    }
-    let mut bytes = [0; KEY_BYTES];
-    for (index, byte) in bytes.iter_mut().enumerate() {
-        *byte = u8::from_str_radix(&digits[2 * index..2 * index + 2], 16)
-            .map_err(|_| refuse("has a non-hex character after the colon".into()))?;
-    }
-    Ok(bytes)
+    const_hex::decode_to_array(digits).map_err(|_| refuse(format!("has {} digits", digits.len())))
 }
 
 impl FromStr for PublicKey {
@@ -278,7 +254,7 @@ impl FromStr for Secret {
 
 impl fmt::Display for PublicKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{PUBLIC}:{}", hex(&self.0))
+        write!(f, "{PUBLIC}:{}", const_hex::encode(&self.0))
     }
 }
 

@@ -728,7 +728,7 @@ fn a_server_that_was_restarted_hears_a_client_one_round_trip_after_its_notice() 
 /// The README's test vectors: both sides' inputs and the datagrams sent.
 fn vectors() -> String {
     let world = World::default();
-    let (client_seed, server_seed, name) = (10, 101, super::keys::hex);
+    let (client_seed, server_seed, name) = (10, 101, |bytes: &[u8]| const_hex::encode(bytes));
     let (mut ann, mut one) = (client(&world, 10), server(&world, 1, 1));
     ann.send(address(1), b"hello");
     let cookie = {

@@ -36,7 +36,6 @@ pub fn reach(
             return Ok(run(system, vec![(first, None)]));
         }
         match explore_system(Engine::Reduced.into(), system, (&request, index), progress)
-            .0
             .into_answer(probe.name)
         {
             // Single states drop a dead message sooner than sets do, and the probe may need it.

@@ -7,9 +7,7 @@
 use spec::{Epoch, Phase, Rules, ServerId};
 
 use crate::scope::Scope;
-use crate::state::{
-    Broken, CHECKPOINT_LOSES, Choice, FactsRef, GRANTS_KEPT, Ghost, NodeRef, PANICKED, UNANSWERED,
-};
+use crate::state::{Broken, Choice, FactsRef, Ghost, NodeRef};
 use crate::system::applied::{at_most_once, no_reader_lags, prefixes};
 use crate::system::liveness::Liveness;
 use crate::system::quorums::is_quorum;
@@ -114,9 +112,13 @@ pub const PROPERTIES: &[Property] = &[
     Property {
         name: ANSWERS,
         says: "A request or read waits at its server until it is answered, or until that server restarts. No vote makes a read under a lease wait. An acceptor with no open vote ignores no proposal for an open slot within its limit.",
-        holds: |seen| seen.ghost.broken & UNANSWERED == 0,
+        holds: |seen| seen.ghost.stands(Broken::Unanswered),
     },
-    Property { name: NO_PANIC, says: "No handler panics.", holds: |seen| seen.ghost.broken & PANICKED == 0 },
+    Property {
+        name: NO_PANIC,
+        says: "No handler panics.",
+        holds: |seen| seen.ghost.stands(Broken::Panicked),
+    },
     Property {
         name: BATCHES,
         says: "A server that takes several proposals, votes or updates at once does what it would do with them one by one. Its read window is open just when it would serve a read at once.",
@@ -126,12 +128,12 @@ pub const PROPERTIES: &[Property] = &[
     Property {
         name: "checkpoints",
         says: "The records that a server keeps when it trims its log replay to the durable state that it had.",
-        holds: |seen| seen.ghost.broken & CHECKPOINT_LOSES == 0,
+        holds: |seen| seen.ghost.stands(Broken::CheckpointLoses),
     },
     Property {
         name: "grants released",
         says: "A server that steps down because it was refused sends a Release, if its grant to itself still runs.",
-        holds: |seen| seen.ghost.broken & GRANTS_KEPT == 0,
+        holds: |seen| seen.ghost.stands(Broken::GrantsKept),
     },
 ];
 
@@ -234,4 +236,19 @@ fn recovers(seen: &Seen<'_>) -> bool {
 
 fn reads(seen: &Seen<'_>) -> bool {
     seen.ghost.stands(Broken::Read) && no_reader_lags(seen.servers, seen.ghost.visible)
+}
+
+/// Lets searches of a scope leave out these properties too, given as bits.
+pub fn skip_properties(scope: &mut Scope, properties: u64) {
+    scope.limits.skipped |= properties;
+}
+
+/// Whether searches of a scope leave out a property.
+pub fn is_skipped(scope: &Scope, property: &str) -> bool {
+    place(property).is_some_and(|at| scope.limits.skipped & (1 << at) != 0)
+}
+
+/// The properties that a scope neither skips nor waives, as bits.
+pub fn demanded(scope: &Scope) -> u64 {
+    !(scope.limits.skipped | waived(scope))
 }

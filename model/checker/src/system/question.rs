@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use super::probes::Witness;
 use super::properties::QUESTION;
 use super::{Action, System};
-use crate::state::{PROBE_REACHED, State};
+use crate::state::{Broken, State};
 
 /// Says of a state, in its system, whether it is as it should be.
 type Invariant = Arc<dyn Fn(&System, &State) -> bool + Send + Sync>;
@@ -28,7 +28,7 @@ impl Question {
     pub(super) fn holds(&self, system: &System, state: &State) -> bool {
         match self {
             Self::Always(holds) => holds(system, state),
-            Self::Unreached(..) => state.ghost.broken & PROBE_REACHED == 0,
+            Self::Unreached(..) => state.ghost.stands(Broken::ProbeReached),
         }
     }
 

@@ -87,7 +87,7 @@ pub fn actions() -> impl Iterator<Item = &'static str> {
 }
 
 /// How an election is refused among members whose quorums do not intersect.
-pub(crate) const DISJOINT_QUORUMS: Refused = Refused::Guard(Guard("axiom", "quorums-meet"));
+pub const DISJOINT_QUORUMS: Refused = Refused::Guard(Guard("axiom", "quorums-meet"));
 
 /// Whether the machine allows something, and if not, why.
 pub type Verdict = Result<(), Refused>;

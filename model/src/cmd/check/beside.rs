@@ -8,11 +8,11 @@
 use std::sync::atomic::AtomicBool;
 
 use model::exit::{Exit, Failure};
-use model::internal::Recorded;
 use model::search::Request;
 use model::system::properties::{RECOVERABILITY, STABLE_LEADER};
-use model_checker::internal::sampled::Kind;
-use model_checker::internal::{DECISIONS, Task};
+use model::tell::recorded::Recorded;
+use model_checker::decisions::{DECISIONS, Task};
+use model_checker::sampled::Kind;
 use serde_json::Value;
 
 use super::summary;

@@ -8,10 +8,11 @@ use std::time::{Duration, Instant};
 use model::exit::{Exit, Failure};
 use model::scope::Reductions;
 use model::search::{self, Method, Outcome, Progress, Request, Verdict};
+use model::step::given::{given_inputs, note_given};
 use model::system::branch_coverage::{actions, branches};
 use model::system::liveness::RecoveryTimes;
-use model::system::properties::PROPERTIES;
-use model_checker::internal::{AT_STAKE, given_inputs, is_skipped, note_given};
+use model::system::properties::{PROPERTIES, is_skipped};
+use model::system::stakes::AT_STAKE;
 use serde::{Deserialize, Serialize};
 
 use crate::cmd::print;
@@ -39,8 +40,7 @@ struct Report {
 
 /// The child's side.
 pub(super) fn serve(method: Method, request: &Request) -> Result<Exit, Failure> {
-    for (outcome, times) in search::run_timed(method, request, &Progress::new(request.scopes.len()), &|_| {})
-    {
+    for outcome in search::run(method, request, &Progress::new(request.scopes.len())) {
         if !outcome.holds() {
             return Ok(Exit::Violated);
         }
@@ -57,7 +57,7 @@ pub(super) fn serve(method: Method, request: &Request) -> Result<Exit, Failure> 
                 .map(|branch| outcome.exercised.contains(&branch))
                 .collect(),
             inputs: given_inputs().into_iter().map(|(kind, role)| (kind.into(), role.into())).collect(),
-            times,
+            times: outcome.recovery_times,
             distinct_names: (outcome.scope.limits.distinct_servers, outcome.scope.limits.distinct_updates),
         };
         print(&serde_json::to_string(&report).map_err(|error| Failure::new(Exit::Runtime, error))?)?;
@@ -73,7 +73,7 @@ pub(super) fn explore(
     skipped: &Skipped,
     budget: Option<Duration>,
     progress: &Progress,
-) -> Option<(Outcome, RecoveryTimes)> {
+) -> Option<Outcome> {
     let (scope, begun) = (&request.scopes[index], Instant::now());
     let limit = request.deadline.map(|deadline| deadline - begun).into_iter().chain(budget).min();
     let must_stop = || progress.stop.load(Ordering::Relaxed);
@@ -110,7 +110,7 @@ pub(super) fn explore(
     (scope.limits.distinct_servers, scope.limits.distinct_updates) = report.distinct_names;
     progress.searches[index].distinct.store(report.distinct, Ordering::Relaxed);
     let exercised = branches().chain(actions()).chain(AT_STAKE).zip(report.exercised);
-    let outcome = Outcome {
+    Some(Outcome {
         scope,
         transitions: report.transitions,
         distinct: report.distinct,
@@ -121,6 +121,6 @@ pub(super) fn explore(
         verdicts: checked.into_iter().map(|name| Verdict { name, counterexample: None }).collect(),
         probes: report.probes.into_iter().map(|(name, reached)| (&*name.leak(), reached)).collect(),
         exercised: exercised.filter_map(|(branch, is_taken)| is_taken.then_some(branch)).collect(),
-    };
-    Some((outcome, report.times))
+        recovery_times: report.times,
+    })
 }

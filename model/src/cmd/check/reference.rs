@@ -26,7 +26,7 @@ pub(super) fn compare(
 ) -> Result<Agreed, Box<Outcome>> {
     let mut passed = |engine| {
         method.engine = engine;
-        let outcome = Box::new(search::explore_by(method, request, index, progress));
+        let outcome = Box::new(search::explore(method, request, index, progress));
         if outcome.holds() && outcome.complete() { Ok(outcome) } else { Err(outcome) }
     };
     let (ours, mut theirs) = (passed(Engine::Plain)?, passed(Engine::Stateright)?);

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use model::scope::{self, Scope, generated};
 use model::search::{Engine, Method, Outcome};
+use model::system::properties::is_skipped;
 use model::tell::report::{Table, grouped, trouble};
-use model_checker::internal::is_skipped;
 
 use super::reference::{self, Agreed};
 use crate::cmd::progress::columns;

@@ -1,12 +1,12 @@
 //! The verdict below the table of topics, and what a check of generated scopes has left uncovered.
 
-use model::internal::called;
 use model::scope::Scope;
 use model::scope::generated::{self, Coverage};
 use model::search::Outcome;
-use model::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT};
+use model::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT, is_skipped};
+use model::system::stakes::AT_STAKE;
 use model::tell::report::{self, grouped, sentence};
-use model_checker::internal::{AT_STAKE, is_skipped};
+use model::tell::violations::called;
 
 /// The verdict of a check of the table that has found no violation: the answer, and then how far it reaches. stateright's checker has
 /// explored `by_stateright` of the scopes.

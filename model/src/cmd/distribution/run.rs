@@ -48,7 +48,7 @@ pub(crate) fn search(
     let finished = finished.map_err(failure)?;
     note(&epilogue(&setup, &finished, json));
     let details = finished.reports.iter().map(|report| display::json(&setup.hosts, report)).collect();
-    Ok(Searched { outcomes: finished.outcomes, times: finished.recovery_times, details })
+    Ok(Searched { outcomes: finished.outcomes, details })
 }
 
 /// Takes part as a child of `--processes`. The parent learns all that this process does, and reports it.

@@ -11,7 +11,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Once, OnceLock};
 use std::thread;
 
-use model_checker::internal::is_skipped;
+use crate::system::properties::{PROPERTIES, can_fail, is_skipped};
 use serde_json::{Value, json};
 
 use super::ui::{Explanation, Listed, Selected, Trace, ask, json, path_in, start};
@@ -19,7 +19,6 @@ use super::walk::link;
 use super::{Error, Words, broken};
 use crate::search::{self, Engine, Outcome, Progress, Request};
 use crate::state::State;
-use crate::system::properties::{PROPERTIES, can_fail};
 use crate::system::{Action, System};
 use crate::tell::replay::Run;
 use crate::tell::report::sentence;
@@ -104,7 +103,7 @@ impl Behind {
         self.completion.started.call_once(|| {
             thread::spawn(move || {
                 let Completion { request, progress, outcome, .. } = &*completion;
-                outcome.get_or_init(|| search::explore_by(Engine::Stateright.into(), request, 0, progress));
+                outcome.get_or_init(|| search::explore(Engine::Stateright.into(), request, 0, progress));
             });
         });
     }

@@ -3,6 +3,7 @@
 use pulldown_cmark::{Event, Parser};
 use serde_json::{Value, json};
 use spec::ServerId;
+use spec::sources::{MISTAKES, RULES};
 
 use crate::state::State;
 use crate::step::Input;
@@ -11,8 +12,6 @@ use crate::tell::act::Act;
 use crate::tell::why::Steps;
 use crate::tell::words;
 use crate::variants::rules::Branch;
-
-const RULES: &str = spec::sources::RULES;
 
 /// The steps at which this build's rules differ from the variant in this run, and how far it gets under them.
 pub(super) fn meant((system, run): (&System, &Steps), meant: &System) -> Value {
@@ -66,12 +65,12 @@ fn otherwise(
     (words::effects_of(here) != does).then_some(does)
 }
 
-/// A rule's doc comment from `rules.rs`, as plain text, followed by the invariants that it cites.
+/// The doc comment of a rule or a mistake, as plain text, followed by the invariants that it cites.
 pub fn reason(rule: &str) -> String {
-    let lines: Vec<_> = RULES.lines().map(str::trim).collect();
+    let lines: Vec<_> = RULES.lines().chain(MISTAKES.lines()).map(str::trim).collect();
     let begins = |line: &&str| {
-        let rest = line.strip_prefix("fn ").and_then(|rest| rest.strip_prefix(rule));
-        rest.is_some_and(|rest| rest.starts_with(['(', '<']))
+        let rest = line.trim_start_matches("fn ").strip_prefix(rule);
+        rest.is_some_and(|rest| rest.starts_with(['(', '<', ',']))
     };
     let Some(at) = lines.iter().position(begins) else { return String::new() };
     let first = lines[..at].iter().rposition(|line| !line.starts_with("///")).map_or(0, |above| above + 1);

@@ -8,17 +8,16 @@ use std::hash::Hash;
 use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
 
-use model_checker::internal::{BITMAP_WORDS, demanded, message_bitmap};
+use crate::state::{BITMAP_WORDS, Broken, Ghost, MessageRef, NodeRef, State, ones};
+use crate::system::properties::{BATCHES, NO_PANIC, PROPERTIES, RECOVERABILITY, REFINEMENT, demanded};
 use serde_json::{Value, json};
 use spec::{ServerId, View};
 
 use crate::scope::{Reductions, SERVERS_MAX, Scope};
 use crate::search::engine::{self, End, Limits, Progress};
 use crate::search::onward::Begun;
-use crate::state::{Broken, Ghost, MessageRef, NodeRef, State, ones};
 use crate::step::Input;
 use crate::system::observer::Judged;
-use crate::system::properties::{BATCHES, NO_PANIC, PROPERTIES, RECOVERABILITY, REFINEMENT};
 use crate::system::{Action, System, reduction};
 use crate::tell::act::Act;
 use crate::tell::explore::walk::kind;
@@ -118,7 +117,7 @@ impl Seen {
             facts[usize::from(server.0)] = node.facts.0.index;
             self.nodes.insert(node.0.index, node);
             let together = self.together.entry(node.0.index).or_default();
-            together.iter_mut().zip(message_bitmap(state)).for_each(|(all, more)| *all |= more);
+            together.iter_mut().zip(state.messages.bitmap()).for_each(|(all, more)| *all |= more);
         }
         self.verdicts.entry((facts, ghost)).or_insert_with(|| {
             let demanded = demanded(&system.scope);

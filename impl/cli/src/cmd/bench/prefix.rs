@@ -19,7 +19,7 @@ pub(super) struct Prefix {
 impl Prefix {
     /// Draws one. Fails unless the cluster can list its keys, as another state machine than the store cannot.
     pub(super) fn draw(destination: &Destination) -> Result<Self, Failure> {
-        let client = Client::connect(destination).map_err(Failure::runtime)?;
+        let client = Client::connect(destination)?;
         let store = client.with_timeout(super::FIRST_ANSWER_TIMEOUT).store();
         let prefix = Self { text: format!("bench-{:016x}/", Rng::from_system().next_u64()), store };
         match prefix.list() {

@@ -154,24 +154,6 @@ impl Report {
         })
     }
 
-    pub(super) fn csv(&self, arguments: &Arguments) -> String {
-        let quantiles = QUANTILES.map(|(name, _)| format!("{name}_us")).join(",");
-        let values = QUANTILES.map(|(_, part)| format!("{:.1}", micros(&self.all, part))).join(",");
-        format!(
-            "servers,clients,value_bytes,read_share,seconds,ops,ops_per_s,unknown,unfinished,{quantiles}\n\
-             {},{},{},{},{:.3},{},{:.1},{},{},{values}",
-            self.servers.len(),
-            arguments.clients,
-            arguments.value_size,
-            arguments.read_share,
-            self.seconds,
-            self.operations,
-            self.per_second(),
-            self.unknown,
-            self.unfinished,
-        )
-    }
-
     pub(super) fn text(&self) -> String {
         let mut text = format!(
             "{} operations in {:.1} s: {:.0} a second; {} of unknown outcome, {} unfinished\n\n",

@@ -5,10 +5,11 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use leasehold_engine::error::Error;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::status::Standing;
 use leasehold_node::exit::Failure;
-use leasehold_store::client::{ClientError, StoreClient, poll_group};
+use leasehold_store::client::{StoreClient, poll_group};
 use leasehold_store::kv::{Action, Outcome as Done, Step};
 use serde_json::{Value, json};
 
@@ -143,7 +144,7 @@ fn key(account: u64) -> String {
 }
 
 /// Makes payments until told to stop. A payment whose outcome is unknown is still applied at most once.
-fn pay(store: &StoreClient, seed: u64, book: &Book) -> Result<(), ClientError> {
+fn pay(store: &StoreClient, seed: u64, book: &Book) -> Result<(), Error> {
     let mut rng = Rng::seeded(seed);
     while !book.is_over.load(Ordering::Relaxed) {
         let (from, to) = (rng.below(ACCOUNTS), rng.below(ACCOUNTS));

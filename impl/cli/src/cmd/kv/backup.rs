@@ -10,8 +10,8 @@
 
 use std::io::{self, BufRead, Read, Write};
 
-use leasehold_engine::internal::excerpt;
-use leasehold_node::exit::Failure;
+use leasehold_engine::input::excerpt;
+use leasehold_node::exit::{Exit, Failure};
 use serde::{Deserialize, Serialize};
 use spec::Slot;
 
@@ -19,7 +19,6 @@ use super::text::{self, Pair};
 
 /// The format that this release writes, and the latest that it reads.
 const FORMAT: u32 = 1;
-const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 /// A pair has less than 1 MiB, and JSON writes a byte as at most six.
 const LINE_BYTES_MAX: u64 = 8 << 20;
 
@@ -103,7 +102,10 @@ pub(super) fn read(
     let mut lines = 0;
     for number in 1.. {
         bytes.clear();
-        let unread = |error| Failure::runtime(format!("line {number}: {error}"));
+        let unread = |error: io::Error| {
+            let exit = if error.kind() == io::ErrorKind::InvalidData { Exit::Usage } else { Exit::Runtime };
+            Failure::new(exit, format!("line {number}: {error}"))
+        };
         if input.by_ref().take(LINE_BYTES_MAX + 1).read_until(b'\n', &mut bytes).map_err(unread)? == 0 {
             break;
         }
@@ -115,7 +117,7 @@ pub(super) fn read(
                 LINE_BYTES_MAX >> 20
             )));
         }
-        let line = bytes.strip_prefix(BYTE_ORDER_MARK).filter(|_| number == 1).unwrap_or(&bytes).trim_ascii();
+        let line = bytes.trim_ascii();
         if line.is_empty() {
             continue;
         }
@@ -215,7 +217,7 @@ mod tests {
     #[test]
     fn backups_and_plain_exports_are_read_also_as_an_editor_saves_them() {
         for (input, revision) in [(backup(PAIRS), Some(Slot(7))), (PAIRS.into(), None)] {
-            for input in [format!("\u{feff}{input}"), input.replace('\n', "\r\n"), input] {
+            for input in [input.replace('\n', "\r\n"), input] {
                 assert_eq!(found(&input), Ok((revision, 2)), "{input}");
             }
         }

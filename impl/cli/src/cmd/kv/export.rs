@@ -5,12 +5,11 @@ use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
+use leasehold_engine::error::Error;
 use leasehold_node::exit::Failure;
 use leasehold_store::client::Client;
-use leasehold_store::client::feed::{self, Export, FeedError, Pair, Scratch};
+use leasehold_store::client::feed::{self, Export, Pair, Scratch};
 use leasehold_store::pending::wait;
-
-use super::failure;
 
 /// A temporary file, made on first use. It has no name, so it is gone however the process ends.
 pub(super) struct TemporaryFile {
@@ -62,15 +61,8 @@ pub(super) fn for_each(
 
 struct Failed(Failure);
 
-impl From<FeedError> for Failed {
-    fn from(error: FeedError) -> Self {
-        Self(match error {
-            FeedError::Client(error) => failure(&error),
-            FeedError::Trimmed { .. } => Failure::runtime(
-                "this client cannot read the log as fast as it is written: export from a machine that is less busy or \
-                 nearer to the servers, or under a lighter load",
-            ),
-            other => Failure::runtime(other),
-        })
+impl From<Error> for Failed {
+    fn from(error: Error) -> Self {
+        Self(error.into())
     }
 }

@@ -7,8 +7,10 @@ use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
+use leasehold_engine::error::Error;
 use leasehold_node::exit::{Exit, Failure};
-use leasehold_store::client::{ClientError, REQUEST_BYTES_MAX, StoreClient};
+use leasehold_store::client;
+use leasehold_store::client::{REQUEST_BYTES_MAX, StoreClient};
 use leasehold_store::kv::{Action, Change, Lifetime, Outcome, Question, Reply, STEPS_MAX, Step, Usage};
 use spec::Slot;
 use spec::shard::GroupId;
@@ -44,7 +46,6 @@ pub(super) fn run(store: &StoreClient, path: &Path, skip: u64) -> Result<Exit, F
         |Failure { exit, message }| Failure::new(exit, format!("{} Nothing was imported", sentence(message)));
     let named = |Failure { exit, message }| Failure::new(exit, format!("{name}{message}"));
     let file = open(path).map_err(untouched)?;
-    let file = encoding::to_utf8(file).map_err(named).map_err(untouched)?;
     let Checked { revision, is_sorted, bytes } = check(&file, skip).map_err(named).map_err(untouched)?;
     let owners = store.partitions().wait().map_err(|error| untouched(failure(&error)))?;
     if is_sorted {
@@ -112,7 +113,14 @@ fn read(
     each: impl FnMut(u64, Pair) -> Result<(), Failure>,
 ) -> Result<Option<Slot>, Failure> {
     file.rewind().map_err(Failure::runtime)?;
-    backup::read(BufReader::with_capacity(BATCH_BYTES, file), skip, each)
+    backup::read(
+        BufReader::with_capacity(
+            BATCH_BYTES,
+            encoding::Decoded::new(BufReader::with_capacity(BATCH_BYTES, file)),
+        ),
+        skip,
+        each,
+    )
 }
 
 /// What is known of an input that can be imported.
@@ -150,10 +158,7 @@ fn check(file: &File, skip: u64) -> Result<Checked, Failure> {
 fn check_quota(store: &StoreClient, bytes: u64) -> Result<(), Failure> {
     let begun = Instant::now();
     loop {
-        let usage = match store.usage().wait() {
-            Err(ClientError::Unexpected) => return Ok(()), // Servers of an earlier release have no quota.
-            usage => usage.map_err(|error| failure_of_part(&error))?,
-        };
+        let usage = store.usage().wait().map_err(|error| failure_of_part(&error))?;
         let held = usage.values().map(|usage| usage.bytes).sum();
         match usage.values().find_map(|usage| usage.quota) {
             Some(quota) if bytes > quota.max(held) => {
@@ -216,7 +221,13 @@ fn is_empty(store: &StoreClient, owners: &[GroupId]) -> Result<bool, Failure> {
                 Reply::Scanned { total: 0, .. } => break,
                 Reply::Scanned { .. } => return Ok(false),
                 Reply::Locked { .. } if begun.elapsed() < store.timeout() => thread::sleep(LOCKED_FOR),
-                Reply::Locked { .. } => return Err(failure(&ClientError::NoAnswer(store.timeout()))),
+                Reply::Locked { .. } => {
+                    let waited = store.timeout().as_millis();
+                    return Err(Failure::new(
+                        Exit::OutcomeUnknown,
+                        format!("another transaction has kept keys locked for {waited} ms"),
+                    ));
+                }
                 other => return Err(refused(&other)),
             }
         }
@@ -247,7 +258,7 @@ struct Batch {
     last_line: u64,
 }
 
-type Wait = Box<dyn FnOnce() -> Result<(), ClientError>>;
+type Wait = Box<dyn FnOnce() -> Result<(), Error>>;
 
 impl<'a> Import<'a> {
     fn new(store: &'a StoreClient, skip: u64, is_sorted: bool) -> Self {
@@ -305,7 +316,7 @@ impl<'a> Import<'a> {
 }
 
 /// The failure of one request among many. The client's "nothing was changed" is true only of that one.
-fn failure_of_part(error: &ClientError) -> Failure {
+fn failure_of_part(error: &Error) -> Failure {
     let Failure { exit, message } = failure(error);
     Failure::new(exit, message.replace("; nothing was changed", ""))
 }
@@ -319,7 +330,7 @@ fn put(store: &StoreClient, changes: Vec<Change>) -> Wait {
         first.into_iter().chain(sent).try_for_each(|sent| match sent.wait()?.1 {
             Reply::Created | Reply::Replaced => Ok(()),
             Reply::Outcomes(outcomes) if outcomes.iter().all(|outcome| *outcome == Outcome::Done) => Ok(()),
-            _ => Err(ClientError::Unexpected),
+            _ => Err(client::unexpected()),
         })
     })
 }

@@ -4,9 +4,11 @@ use std::io::{self, IsTerminal, Write};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::names::Address;
 use leasehold_node::exit::{Exit, Failure};
-use leasehold_store::client::{Client, ClientError, Stale, StoreClient};
+use leasehold_store::client;
+use leasehold_store::client::{Client, Stale, StoreClient};
 use leasehold_store::kv::{Action, Condition, Entry, Outcome, Question, Reply, Step, partition_of};
 use leasehold_store::pending::wait;
 use serde_json::{Map, Value};
@@ -92,9 +94,9 @@ pub(super) fn change(client: &Client, step: &Step, done: &'static str, json: boo
 }
 
 /// The failure of a request for a key. It names the group that the key waits for, if that is not its own.
-fn explained(client: &Client, key: &[u8], error: &ClientError) -> Failure {
+fn explained(client: &Client, key: &[u8], error: &Error) -> Failure {
     let store = client.with_timeout(EXPLANATION_TIMEOUT).store();
-    if matches!(error, ClientError::NoAnswer(_))
+    if error.kind() == ErrorKind::NoAnswer
         && store.shards().count() > 1
         && let Ok(Some(group)) = store.awaited_group(key).wait()
     {
@@ -110,14 +112,11 @@ fn explained(client: &Client, key: &[u8], error: &ClientError) -> Failure {
 /// Runs a step. Returns its revision, what the key had before, and the step's outcome. The value is included if the step fails.
 ///
 /// Servers keep each session's last result in memory and in snapshots, so the value comes from a read if that finds it unchanged.
-fn attempt(store: &StoreClient, step: &Step) -> Result<(Slot, [Outcome; 2]), ClientError> {
+fn attempt(store: &StoreClient, step: &Step) -> Result<(Slot, [Outcome; 2]), Error> {
     let run = |action| {
         let (revision, outcomes) =
             store.steps(vec![Step::new(step.key.clone(), action), step.clone()]).wait()?;
-        Ok::<_, ClientError>((
-            revision,
-            <[Outcome; 2]>::try_from(outcomes).map_err(|_| ClientError::Unexpected)?,
-        ))
+        Ok::<_, Error>((revision, <[Outcome; 2]>::try_from(outcomes).map_err(|_| client::unexpected())?))
     };
     match run(Action::Look)? {
         (revision, [Outcome::Found(seen), failed @ (Outcome::Unmet | Outcome::NotANumber)]) => {
@@ -133,13 +132,13 @@ fn attempt(store: &StoreClient, step: &Step) -> Result<(Slot, [Outcome; 2]), Cli
 }
 
 /// Reads a key linearizably, at the server `from` if one is named.
-fn read(client: &Client, key: &[u8], from: Option<Address>) -> Result<Vec<Outcome>, ClientError> {
+fn read(client: &Client, key: &[u8], from: Option<Address>) -> Result<Vec<Outcome>, Error> {
     let (store, steps) = (client.store(), vec![Step::new(key, Action::Get)]);
     if let Some(from) = from {
         for _ in 0..2 {
             wait(client.router().guess())?;
             match store.of_key(key).read_at(Question::Read(steps.clone()).encode(), from.clone()).wait() {
-                Err(ClientError::Removed(_)) => {}
+                Err(error) if error.kind() == ErrorKind::Removed => {}
                 answer => {
                     if let Ok(Reply::Outcomes(found)) = Reply::decode(&answer?) {
                         return Ok(found);
@@ -157,7 +156,7 @@ fn read_stale(client: &Client, key: &[u8], from: Option<&Address>) -> Result<(Ve
         |group: &Client, question: &Question| match group.read_stale(question.encode(), from.cloned()).wait()
         {
             Ok(stale) => Ok(Some((Reply::decode(&stale.value).unwrap_or(Reply::Malformed), stale))),
-            Err(ClientError::Removed(_)) => Ok(None),
+            Err(error) if error.kind() == ErrorKind::Removed => Ok(None),
             Err(error) => Err(failure(&error)),
         };
     let (question, begun) = (Question::Read(vec![Step::new(key, Action::Get)]), Instant::now());

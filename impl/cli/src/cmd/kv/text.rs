@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Write};
 
-use leasehold_engine::internal::excerpt;
+use leasehold_engine::input::excerpt;
 pub(super) use leasehold_store::client::feed::Pair;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::{Map, Value};
@@ -64,10 +64,7 @@ fn escape(bytes: &[u8], is_escaped: impl Fn(char) -> bool) -> String {
 pub(super) fn add(object: &mut Map<String, Value>, name: &str, bytes: &[u8]) {
     match std::str::from_utf8(bytes) {
         Ok(text) => object.insert(name.into(), text.into()),
-        Err(_) => {
-            let hex = bytes.iter().fold(String::new(), |hex, byte| hex + &format!("{byte:02x}"));
-            object.insert(format!("{name}_hex"), hex.into())
-        }
+        Err(_) => object.insert(format!("{name}_hex"), const_hex::encode(bytes).into()),
     };
 }
 
@@ -76,19 +73,12 @@ pub(super) fn take(object: &mut Map<String, Value>, name: &str) -> Result<Vec<u8
     let hex_name = format!("{name}_hex");
     match (object.remove(name), object.remove(&hex_name)) {
         (Some(Value::String(text)), None) => Ok(text.into()),
-        (None, Some(Value::String(hex))) => {
-            unhex(&hex).ok_or_else(|| format!("`{hex_name}` is not hexadecimal: two digits for each byte"))
-        }
+        (None, Some(Value::String(hex))) => const_hex::decode(hex)
+            .map_err(|_| format!("`{hex_name}` is not hexadecimal: two digits for each byte")),
         (None, None) => Err(format!("there is neither `{name}` nor `{hex_name}`")),
         (Some(_), Some(_)) => Err(format!("both `{name}` and `{hex_name}` are given")),
         _ => Err(format!("`{name}` is not a string")),
     }
-}
-
-fn unhex(hex: &str) -> Option<Vec<u8>> {
-    let digits: Vec<u32> = hex.chars().map(|digit| digit.to_digit(16)).collect::<Option<_>>()?;
-    let byte = |pair: &[u32]| u8::try_from(pair.first()? << 4 | pair.get(1)?).ok();
-    digits.chunks(2).map(byte).collect()
 }
 
 /// Formats a pair as a line of an export, with its remaining lifetime if it expires.

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use leasehold_engine::internal::with_doubted;
 use leasehold_engine::members::name;
 use spec::ServerId;
 use spec::internal::handover::Doubt;
@@ -15,7 +14,7 @@ pub(super) fn note(doubts: &BTreeMap<(u16, ServerId), Doubt>, groups: &mut [Grou
     for group in groups {
         let (id, members) = (group.id, group.servers());
         let doubted = || members.iter().filter_map(|server| Some((server, doubts.get(&(id, server))?)));
-        group.verdict = with_doubted(group.verdict, doubted().map(|(server, _)| server).collect());
+        group.verdict = group.verdict.with_doubted(doubted().map(|(server, _)| server).collect());
         lines.extend(doubted().map(|(server, Doubt { disputers, slot })| match disputers.is_empty() {
             true => format!("group {id}: server {server} has discarded its state, and waits for a peer's snapshot"),
             false => format!(

@@ -4,13 +4,14 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use leasehold_engine::clock::to_duration;
-use leasehold_engine::internal::{Paths, with_broken};
+use leasehold_engine::error::ErrorKind;
 use leasehold_engine::members::Members;
 use leasehold_engine::status::{CATCHING_UP_AFTER, Health, Standing, Status, Verdict};
+use leasehold_engine::telemetry::Paths;
 use leasehold_engine::wire::GROUP;
 use leasehold_node::exit::Failure;
-use leasehold_store::client::{Client, ClientError, Destination};
-use leasehold_store::internal::poll_groups;
+use leasehold_store::client::poll::poll_groups;
+use leasehold_store::client::{Client, Destination};
 use leasehold_store::kv::{Question, Reply};
 use serde_json::{Value, json};
 use spec::{Membership, ServerId, ServerSet, Slot};
@@ -53,10 +54,8 @@ impl Poll<'_> {
         let polled =
             (GROUP..count).zip([self.first.to_vec()].into_iter().chain(others)).map(|(id, statuses)| Group {
                 id,
-                verdict: with_broken(
-                    Verdict::of(self.asked, &statuses),
-                    self.paths.broken(answered).map(|it| (it.from, it.to)),
-                ),
+                verdict: Verdict::of(self.asked, &statuses)
+                    .with_broken(self.paths.broken(answered).map(|it| (it.from, it.to))),
                 members: None,
                 cut_off: ServerSet::EMPTY,
                 statuses,
@@ -83,7 +82,7 @@ impl Poll<'_> {
         if !groups.iter().any(is_unsure) {
             return Ok(groups);
         }
-        let client = Client::connect(self.destination).map_err(Failure::runtime)?.with_timeout(self.timeout);
+        let client = Client::connect(self.destination)?.with_timeout(self.timeout);
         // At once, because each may wait for servers that are down.
         let asked: Vec<_> =
             groups.iter().map(|it| is_unsure(it).then(|| client.in_group(it.id).members())).collect();
@@ -91,7 +90,7 @@ impl Poll<'_> {
         let existing = groups.into_iter().zip(asked).filter_map(|(mut group, asked)| {
             let Some(asked) = asked else { return Some(group) };
             match asked.wait() {
-                Err(ClientError::Removed(_)) => return None,
+                Err(error) if error.kind() == ErrorKind::Removed => return None,
                 members => group.members = members.ok(),
             }
             if may_be_elsewhere(&group) {
@@ -170,7 +169,7 @@ pub(super) fn blocked(
     if failed.is_empty() || working.is_empty() {
         return Ok(Vec::new());
     }
-    let client = Client::connect(destination).map_err(Failure::runtime)?.with_timeout(timeout);
+    let client = Client::connect(destination)?.with_timeout(timeout);
     let asked: Vec<_> = working
         .iter()
         .map(|it| (it.id, client.in_group(it.id).read(Question::Unfinished.encode())))

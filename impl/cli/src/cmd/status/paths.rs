@@ -4,12 +4,12 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use leasehold_engine::clock::{to_duration, to_millis};
-use leasehold_engine::internal::{Path, Paths};
 use leasehold_engine::status::CATCHING_UP_AFTER;
+use leasehold_engine::telemetry::{Path, Paths};
 use leasehold_engine::wire::GROUP;
 use leasehold_node::exit::Failure;
 use leasehold_store::client::Destination;
-use leasehold_store::internal::poll_paths;
+use leasehold_store::client::poll::poll_paths;
 use spec::ServerSet;
 
 use super::group::POLL_EVERY;

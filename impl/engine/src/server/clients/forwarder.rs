@@ -4,8 +4,7 @@
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 
-use leasehold_transport::Network;
-use leasehold_transport::internal::PacedSocket;
+use leasehold_transport::{Network, PacedSocket};
 use spec::{LocalTime, SessionId};
 
 use crate::failure::Failure;
@@ -231,8 +230,7 @@ impl Forwarder {
         if let Some(is_update) = lane.session.fail(number)
             && let Some(responder) = lane.responder.take()
         {
-            // No `NodeError` can say that an update was applied.
-            responder.end(Err(if is_update { NodeError::OutcomeUnknown } else { failure.of_read() }));
+            responder.end(Err(if is_update { NodeError::Update(failure) } else { NodeError::Read(failure) }));
         }
     }
 

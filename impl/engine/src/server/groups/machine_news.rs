@@ -9,7 +9,7 @@ use super::group::Group;
 use crate::clock::Clock;
 use crate::host::Reply;
 use crate::host::index_query::{INDEX_QUERY, IndexAnswer};
-use crate::peer_message::AddedMessage;
+use crate::peer_message::{News, PeerMessage};
 use crate::server::core::Core;
 use crate::server::peers::endpoint::Endpoint;
 use crate::server::protocol::delays::BELIEVED_FOR;
@@ -28,9 +28,9 @@ impl<S: StateMachine> Group<S> {
         self.host.slow_reads.on_notice(number, from, now, now + BELIEVED_FOR);
     }
 
-    pub(crate) fn tell_members(&self, message: &AddedMessage, endpoint: &mut Endpoint<impl Network>) {
+    pub(crate) fn tell_members(&self, message: &News, endpoint: &mut Endpoint<impl Network>) {
         let others = self.replica.epoch().membership.members().filter(|&it| it != self.replica.config().me);
-        others.for_each(|to| endpoint.send_added(to, self.id, message));
+        others.for_each(|to| endpoint.send(to, self.id, &PeerMessage::News(message.clone())));
     }
 }
 
@@ -38,7 +38,7 @@ impl<S: StateMachine> Group<S> {
 pub(crate) fn share_doubts(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
     for group in core.groups.hosted_mut() {
         let Some(doubt) = group.host.doubt() else { continue };
-        group.tell_members(&AddedMessage::Doubt(doubt), &mut core.io.endpoint);
+        group.tell_members(&News::Doubt(doubt), &mut core.io.endpoint);
         group.host.digest().on_dispute(core.setup.server, doubt.slot);
         if group.host.seen().applier.needs_log_end() {
             // A server that recovers or joins may know no leader.

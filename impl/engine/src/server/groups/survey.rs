@@ -1,5 +1,5 @@
 //! How every group is doing, hosted here or not. At each heartbeat a server asks each group's members for their status, as a client
-//! would, so that servers of earlier releases answer too. The members of the first group have it from each other's heartbeats.
+//! would. The members of the first group have it from each other's heartbeats.
 //!
 //! While a group has no known leader, all other servers are asked for its members: it may have moved.
 

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use leasehold_transport::internal::Key;
+use leasehold_transport::Key;
 use spec::{LocalTime, Slot, Span};
 
 use super::delivery::{chosen_key, proposal_key};

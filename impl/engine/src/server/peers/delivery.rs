@@ -2,11 +2,11 @@
 
 use std::mem::discriminant;
 
-use leasehold_transport::internal::{Key, Priority};
+use leasehold_transport::{Key, Priority};
 use spec::{DiskLoss, Message, Slot, View};
 
 use crate::payload::Payload;
-use crate::peer_message::PeerMessage;
+use crate::peer_message::{News, PeerMessage};
 use crate::session::request_key;
 use crate::wire::{Answer, Ask, Edition, Request, Response};
 
@@ -54,12 +54,10 @@ pub(crate) fn response_key(group: u16, response: &Response) -> Key {
 pub(crate) fn of(group: u16, message: &PeerMessage<&Message<Payload>>) -> (Priority, Option<Key>) {
     let key = match message {
         PeerMessage::Protocol(message) => return of_protocol(group, message),
-        // The short pieces for a plain peer would share keys.
         PeerMessage::SnapshotPiece(piece) => {
-            let end = piece.offset + piece.bytes.0.len() as u64;
-            let is_last = end.is_multiple_of(PIECE_BYTES) || end == piece.edition.bytes;
-            return (Priority::Bulk, is_last.then(|| piece_key(group, piece.edition, piece.offset)));
+            return (Priority::Bulk, Some(piece_key(group, piece.edition, piece.offset)));
         }
+        PeerMessage::News(News::InheritedHash(..)) => return (Priority::Normal, None),
         PeerMessage::TimeoutNow
         | PeerMessage::SnapshotAsk(_)
         | PeerMessage::Heartbeat(_)
@@ -69,6 +67,7 @@ pub(crate) fn of(group: u16, message: &PeerMessage<&Message<Payload>>) -> (Prior
         | PeerMessage::Fenced(_)
         | PeerMessage::Announcement(_)
         | PeerMessage::Lineage(_)
+        | PeerMessage::News(_)
         | PeerMessage::Request(Request { ask: Ask::Status | Ask::Members, .. })
         | PeerMessage::Response(Response { answer: Answer::Status(_) | Answer::Members(_), .. }) => {
             return (Priority::Urgent, None);

@@ -13,7 +13,7 @@ use spec::internal::MessageBatch;
 use spec::internal::fencing::{Expectation, Fence, LogReport};
 use spec::internal::lineage::Lineage;
 use spec::internal::switch::{self, Facts, Stage};
-use spec::{Incarnation, LocalTime, Message, ServerId, ServerSet, Slot, Span};
+use spec::{Incarnation, LocalTime, Message, ServerId, ServerSet, Slot};
 
 use super::clocks::{Finding, PeerClock};
 use super::endpoint::Endpoint;
@@ -21,12 +21,12 @@ use super::fencing::{FencedOff, OwnStart};
 use crate::clock::Pace;
 use crate::generation::Generation;
 use crate::payload::Payload;
-use crate::peer_message::{AddedMessage, PeerMessage};
+use crate::peer_message::{News, PeerMessage};
 use crate::settings::Settings;
 use crate::status::Status;
 use crate::telemetry::paths::Path;
 use crate::telemetry::{Event, Heartbeat, Heartbeats, PeerReport, Reachability};
-use crate::wire::{Fenced, GROUP, LogExtent};
+use crate::wire::{Fenced, GROUP};
 
 #[derive(Debug, Default)]
 struct Peer {
@@ -44,8 +44,6 @@ struct Peer {
     progress: LiteMap<u16, (Slot, LocalTime)>,
     /// Whether an alarm has said that it is of another cluster.
     is_foreign: bool,
-    /// The generation that has sent a report on the logs, as releases do from 0.1.6 on.
-    reporter: Option<Generation>,
 }
 
 /// Whether the settings of a peer's current generation match this server's.
@@ -200,8 +198,8 @@ impl Peers {
             endpoint.tell_lineage(to, claim);
         }
         if let Some(peer) = self.get(to) {
-            endpoint.send_added(to, GROUP, &AddedMessage::Kind(self.kind));
-            endpoint.send_added(to, GROUP, &AddedMessage::LogReport(peer.fence.report(self.own.log())));
+            endpoint.send(to, GROUP, &PeerMessage::News(News::Kind(self.kind)));
+            endpoint.send(to, GROUP, &PeerMessage::News(News::LogReport(peer.fence.report(self.own.log()))));
         }
     }
 
@@ -215,19 +213,12 @@ impl Peers {
         Some(self.get(server)?.fence.generation())
     }
 
-    /// Handles a peer's log extent. Returns an alarm if this fences the peer off.
-    ///
-    /// A peer that is no member gets no reports, so it is told the lineage in return: it may have asked before there was one.
-    pub(crate) fn on_extent(
-        &mut self,
-        from: ServerId,
-        extent: LogExtent,
-        endpoint: &mut Endpoint<impl Network>,
-    ) -> Option<String> {
+    /// Handles a peer's periodic extent. A peer that is no member gets no reports, so it is told the lineage in return: it may have
+    /// asked before there was one.
+    pub(crate) fn on_extent(&self, from: ServerId, endpoint: &mut Endpoint<impl Network>) {
         if let Some(claim) = self.stored_lineage.filter(|_| !self.others.contains(from)) {
             endpoint.tell_lineage(from, claim);
         }
-        self.get_mut(from)?.fence.check(extent).then(|| rollback_alarm(from))
     }
 
     /// Handles a peer's report on both logs. Returns an alarm if this fences the peer off.
@@ -237,9 +228,7 @@ impl Peers {
         report: LogReport,
         endpoint: &mut Endpoint<impl Network>,
     ) -> Option<String> {
-        let generation = self.generation_of(from);
-        let Peer { fence, reporter, .. } = self.peers.get_mut(usize::from(from.0))?;
-        *reporter = generation;
+        let Peer { fence, .. } = self.peers.get_mut(usize::from(from.0))?;
         let is_fenced = fence.on_report(report);
         match fence.on_expected(report.expected, self.own.log()) {
             Expectation::Met => {}
@@ -247,12 +236,6 @@ impl Peers {
             Expectation::Lacks(common) => self.own.on_lack(from, report.expected.record, common),
         }
         is_fenced.then(|| rollback_alarm(from))
-    }
-
-    /// Whether a peer's release knows the [index query](crate::host::index_query).
-    pub(crate) fn takes_index_queries(&self, peer: ServerId) -> bool {
-        let reporter = self.peers.get(usize::from(peer.0)).and_then(|it| it.reporter);
-        reporter.is_some() && reporter == self.generation_of(peer)
     }
 
     /// Handles a peer's notice that this server is fenced off.
@@ -524,18 +507,13 @@ impl Peers {
         others.map(report).collect()
     }
 
-    /// The transport's measurement or, for a peer that does not pace, that of the heartbeats.
-    pub(crate) fn round_trip(&self, to: ServerId, endpoint: &Endpoint<impl Network>) -> Option<Span> {
-        if endpoint.is_paced(to) { endpoint.round_trip(to) } else { self.get(to)?.reachability.round_trip() }
-    }
-
     /// The path from each peer; empty if heartbeats are off.
     pub(crate) fn paths(&self, endpoint: &Endpoint<impl Network>, now: LocalTime) -> Vec<Path> {
         let path = |(from, Peer { reachability, .. }): (ServerId, &Peer)| Path {
             from,
             to: self.me,
             is_heard: reachability.is_heard(now),
-            round_trip: self.round_trip(from, endpoint),
+            round_trip: endpoint.round_trip(from),
             loss_percent: reachability.loss_percent(now),
         };
         self.others().filter(|_| self.has_heartbeats()).map(path).collect()

@@ -13,8 +13,8 @@ use crate::clock::Clock;
 use crate::host::{Applied, NodeError};
 use crate::members::Contact;
 use crate::names::Address;
-use crate::peer_message::{AddedMessage, PeerMessage};
-use crate::reason::OtherCluster;
+use crate::peer_message::{News, PeerMessage};
+use crate::reason::{OtherCluster, Reason};
 use crate::server::clients::local;
 use crate::server::core::Core;
 use crate::server::error::Stopped;
@@ -165,7 +165,7 @@ fn share_slow_sync(
         return;
     };
     for to in core.groups.directory().servers().iter().filter(|&it| it != core.setup.server) {
-        core.io.endpoint.send_added(to, group.id, &AddedMessage::SlowSync(times));
+        core.io.endpoint.send(to, group.id, &PeerMessage::News(News::SlowSync(times)));
     }
 }
 
@@ -174,8 +174,7 @@ fn share_paths(core: &mut Core<impl Clock, impl Storage, impl Network, impl Stat
     let own = core.reporter().paths();
     core.mesh.on_heartbeat(core.setup.server, &own, now);
     core.survey.round_trip = core.mesh.all().longest_round_trip();
-    let peers: ServerSet =
-        own.incoming.iter().map(|path| path.from).filter(|&it| core.io.endpoint.is_paced(it)).collect();
+    let peers: ServerSet = own.incoming.iter().map(|path| path.from).collect();
     let message = PeerMessage::Paths(own);
     peers.iter().for_each(|to| core.io.endpoint.tell(to, &message));
     let voters = core
@@ -245,18 +244,18 @@ pub(crate) fn tend_switch(core: &mut Core<impl Clock, impl Storage, impl Network
 /// Stores the cluster's lineage once it is known. Fails if this server turns out to be of another cluster.
 pub(crate) fn store_lineage(
     core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
-) -> Result<(), StorageError> {
+) -> Result<(), Stopped> {
     show_log(core);
     let Some(Group { replica, .. }) = core.groups.first() else { return Ok(()) };
     if let Some(lineage) = core.peers.unstored_lineage() {
         match core.io.journal.storage().note_lineage(lineage) {
             // Without room it is found again at the next start.
             Ok(()) | Err(StorageError::Full(_)) => core.peers.set_lineage(lineage, &mut core.io.endpoint),
-            Err(error) => return Err(error),
+            Err(error) => return Err(error.into()),
         }
     }
     let others = core.peers.lineage.outvoted_by(replica.epoch().membership.voters);
-    others.map_or(Ok(()), |others| Err(StorageError::Failed(Box::new(OtherCluster { others }))))
+    others.map_or(Ok(()), |others| Err(Reason::OtherCluster(OtherCluster { others }).into()))
 }
 
 /// Sends any new state hash to the peers, checks the hashes that they sent, and stores what follows from that.
@@ -278,7 +277,9 @@ pub(crate) fn compare_states(
             for to in others.iter() {
                 match host.copies().inherited() {
                     0 => core.io.endpoint.send(to, id, &PeerMessage::StateHash(hash)),
-                    slot => core.io.endpoint.send_added(to, id, &AddedMessage::InheritedHash(hash, slot)),
+                    slot => {
+                        core.io.endpoint.send(to, id, &PeerMessage::News(News::InheritedHash(hash, slot)))
+                    }
                 }
             }
         }

@@ -1,7 +1,6 @@
 //! Measures what delays answers: syncs, round trips and long messages. [`spec::internal::timeouts`] decides what follows.
 
-use leasehold_transport::Network;
-use leasehold_transport::internal::Key;
+use leasehold_transport::{Key, Network};
 use litemap::LiteMap;
 use spec::internal::timeouts::{Forwarded, Stall};
 use spec::{LocalTime, Message, Role, ServerId, ServerSet, Slot, Span};

@@ -9,7 +9,7 @@ use spec::{Command, Input, LocalTime, ServerId, ServerSet, Span};
 
 use super::delays::HUNG_AFTER;
 use crate::clock::{Clock, millis};
-use crate::peer_message::{AddedMessage, PeerMessage};
+use crate::peer_message::{News, PeerMessage};
 use crate::server::core::Core;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
@@ -72,7 +72,7 @@ pub(crate) fn give_up_as_slow(
 pub(crate) fn share_back_off(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
     if core.slow_leaders.backs_off(core.clock.now()) {
         for to in core.groups.directory().servers().iter().filter(|&it| it != core.setup.server) {
-            core.io.endpoint.send_added(to, GROUP, &AddedMessage::SlowLeader);
+            core.io.endpoint.send(to, GROUP, &PeerMessage::News(News::SlowLeader));
         }
     }
 }

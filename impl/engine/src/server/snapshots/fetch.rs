@@ -12,11 +12,11 @@ use crate::wire::{Edition, SnapshotAsk, SnapshotPiece};
 
 /// How far ahead of the receiver a source sends: the largest congestion window.
 pub(crate) const AHEAD_BYTES_MAX: u64 = 16 << 20;
-/// The receiver reports after so many bytes. Releases up to 0.1.3 send and accept only so many for each request.
+/// The receiver reports after so many bytes.
 pub(crate) const WINDOW_BYTES: u64 = 64 << 10;
 /// No more is requested while this many bytes wait for the disk.
 const WAITING_BYTES_MAX: u64 = 64 * WINDOW_BYTES;
-/// It also reports after this time, which costs a source that paces nothing. Any other gets two round trips more.
+/// It also reports after this time.
 const ASK_AGAIN_AFTER: Span = millis(50);
 /// Limits of the timeout after which a silent source is replaced.
 const SILENT_MIN: Span = millis(250);
@@ -52,9 +52,9 @@ impl Fetch {
         }
     }
 
-    /// Takes the round trip to the source, and whether that paces.
-    pub(crate) fn note_path(&mut self, path_to: impl Fn(ServerId) -> (Span, bool)) {
-        self.0.iter_mut().for_each(|it| (it.round_trip, it.is_paced) = path_to(it.from));
+    /// Takes the round trip to the source.
+    pub(crate) fn note_path(&mut self, round_trip_to: impl Fn(ServerId) -> Span) {
+        self.0.iter_mut().for_each(|it| it.round_trip = round_trip_to(it.from));
     }
 
     /// When the next request is due.
@@ -144,7 +144,6 @@ struct Fetching {
     /// The end of the last requested window.
     window_end: u64,
     round_trip: Span,
-    is_paced: bool,
 }
 
 impl Fetching {
@@ -162,13 +161,12 @@ impl Fetching {
             begun_at: now,
             window_end: 0,
             round_trip: Span::ZERO,
-            is_paced: false,
         }
     }
 
     fn ask(&mut self, now: LocalTime) -> SnapshotAsk {
         let offset = self.offset();
-        self.ask_at = now + ASK_AGAIN_AFTER + self.round_trip.times(if self.is_paced { 0 } else { 2 });
+        self.ask_at = now + ASK_AGAIN_AFTER;
         self.window_end = offset + WINDOW_BYTES;
         SnapshotAsk { least: self.least, edition: self.edition, offset }
     }

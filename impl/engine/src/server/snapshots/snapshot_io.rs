@@ -9,7 +9,6 @@ use crate::host::chain::set_inherited;
 use crate::peer_message::PeerMessage;
 use crate::server::groups::group::Group;
 use crate::server::groups::group_table::GroupTable;
-use crate::server::peers::peer_table::Peers;
 use crate::server::protocol::execute::Io;
 use crate::server::snapshots::fetch::Received;
 use crate::server::snapshots::receive::Failure;
@@ -100,7 +99,6 @@ pub(crate) fn on_written<D: Storage, N: Network, S: StateMachine>(
 pub(crate) fn request_pieces<D: Storage, N: Network, S: StateMachine>(
     groups: &mut GroupTable<S>,
     io: &mut Io<D, N>,
-    peers: &Peers,
     now: LocalTime,
 ) {
     for Group { id, replica, fetching, receiving, host, snapshots, .. } in groups.hosted_mut() {
@@ -113,9 +111,7 @@ pub(crate) fn request_pieces<D: Storage, N: Network, S: StateMachine>(
                 fetching.want(from, least.max(snapshots.logged().next()), now, snapshots.may_fetch(now));
             }
         }
-        fetching.note_path(|from| {
-            (peers.round_trip(from, &io.endpoint).unwrap_or_default(), io.endpoint.is_paced(from))
-        });
+        fetching.note_path(|from| io.endpoint.round_trip(from).unwrap_or_default());
         if let Some((to, ask)) = fetching.ask_if_due(has, now) {
             io.endpoint.send(to, *id, &PeerMessage::SnapshotAsk(ask));
         } else if !fetching.is_active() {

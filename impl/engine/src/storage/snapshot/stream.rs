@@ -24,7 +24,7 @@ pub(crate) fn write(
     mut write_at: impl FnMut(&[u8], u64) -> io::Result<()>,
 ) -> io::Result<Edition> {
     let mut start =
-        postcard::to_allocvec(&(&head.protocol, &head.results, head.chain)).map_err(io::Error::other)?;
+        postcard::to_vec(&(&head.protocol, &head.results, head.chain)).map_err(io::Error::other)?;
     let offset = (start.len() + LENGTH_BYTES) as u64;
     let mut out =
         BufWriter::with_capacity(BUFFER_BYTES, Summed { write_at: &mut write_at, offset, checksum: 0 });
@@ -128,7 +128,9 @@ impl Body {
                         return Ok((head, state_at));
                     }
                 }
-                Err(postcard::Error::DeserializeUnexpectedEnd) if tried < self.edition.bytes => {
+                Err(postcard::DeserializerError::Decode(postcard::DecodeError::Pop(_)))
+                    if tried < self.edition.bytes =>
+                {
                     tried *= 4;
                     continue;
                 }

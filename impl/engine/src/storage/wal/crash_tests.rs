@@ -16,6 +16,7 @@ use tempfile::TempDir;
 use super::faults::{self, Call};
 use super::tests::begun;
 use super::{Damage, Identity, Log, LogError, LogOptions, Opened, replay, segment};
+use crate::error::ErrorKind;
 use crate::payload::Payload;
 use crate::rng::Rng;
 
@@ -359,7 +360,7 @@ fn a_system_call_that_fails_acknowledges_nothing_and_is_not_tried_again() {
     for (call, errno) in (0..calls).zip([Errno::IO, Errno::NOSPC, Errno::DQUOT].into_iter().cycle()) {
         let (home, ended, _) = run(Some((call, errno)));
         let (failed, error) = ended.unwrap_err();
-        assert_eq!(error.exit_code(), 23, "{error}");
+        assert_eq!(error.kind(), ErrorKind::Disk, "{error}");
         assert!(error.path().starts_with(home.path()), "{error}");
         faults::begin();
         let acknowledged =
@@ -397,7 +398,7 @@ fn a_segment_that_cannot_be_read_is_damage_and_left_as_it_is() {
     write(&mut open(home.path()).unwrap().0, 1..9).unwrap();
     let path = unreadable(home.path(), *segment::segments_in(home.path()).unwrap().last().unwrap());
     let error = open(home.path()).map(drop).unwrap_err();
-    assert_eq!((error.path(), error.exit_code()), (path.as_path(), 22), "{error}");
+    assert_eq!((error.path(), error.kind()), (path.as_path(), ErrorKind::RecoverNeeded), "{error}");
     assert!(path.is_symlink());
 }
 
@@ -415,7 +416,7 @@ fn unreadable(dir: &Path, segment: u64) -> PathBuf {
 fn a_directory_that_takes_no_files_is_refused_by_name() {
     let home = Path::new("/proc/self/fdinfo"); // nobody may create a file there
     let error = open(home).map(drop).unwrap_err();
-    assert_eq!(error.exit_code(), 23);
+    assert_eq!(error.kind(), ErrorKind::Disk);
     assert!(error.path().starts_with(home), "{error}");
 }
 

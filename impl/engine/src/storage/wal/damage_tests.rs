@@ -12,6 +12,7 @@ use super::tests::{
     read, small_log, vote, write,
 };
 use super::{Damage, DamagedRange, LogOptions, replay};
+use crate::error::ErrorKind;
 use crate::payload::Payload;
 
 /// Checks that the records read from a damaged log are those written, and that the missing ones are reported.
@@ -68,7 +69,10 @@ fn whichever_byte_is_flipped_the_log_says_exactly_what_it_lacks_or_is_refused() 
                         harmless += usize::from(found.damaged.iter().all(DamagedRange::is_harmless));
                     }
                     Err(error) => {
-                        assert!((8..12).contains(&at) && error.exit_code() == 1, "byte {at}: {error}");
+                        assert!(
+                            (8..12).contains(&at) && error.kind() == ErrorKind::Other,
+                            "byte {at}: {error}"
+                        );
                         refused += 1;
                     }
                 }
@@ -90,7 +94,7 @@ fn what_nothing_whole_follows_is_refused_and_not_changed() {
         bent[from..usize::try_from(ends[3]).unwrap()].fill(0xAA);
         let dir = directory_with(&bent);
         let error = open(dir.path(), FILLED).map(drop).unwrap_err();
-        assert_eq!((error.exit_code(), damage(&error)), (22, Damage::MayBeAcknowledged));
+        assert_eq!((error.kind(), damage(&error)), (ErrorKind::RecoverNeeded, Damage::MayBeAcknowledged));
         assert!(error.to_string().contains("leasehold recover"), "{error}");
         assert!(fs::read(first_segment(dir.path())).unwrap() == bent);
     }
@@ -104,7 +108,7 @@ fn a_block_of_zeros_at_the_beginning_is_damage_where_anything_follows() {
     bytes.truncate(first + FRAME_HEADER_BYTES / 2); // not even one frame header is whole
     let dir = directory_with(&bytes);
     let error = open(dir.path(), PLAIN).map(drop).unwrap_err();
-    assert_eq!((error.exit_code(), damage(&error)), (22, Damage::Header));
+    assert_eq!((error.kind(), damage(&error)), (ErrorKind::RecoverNeeded, Damage::Header));
 }
 
 #[test]
@@ -144,7 +148,7 @@ fn a_frame_that_was_lost_or_moved_is_damage() {
     assert_accounts(&found, &records, "lost");
     for moved in [[&bytes[..third], &bytes[boot..first]], [&bytes[..first], &bytes[second..]]] {
         let error = read(&moved.concat()).unwrap_err();
-        assert_eq!(error.exit_code(), 22, "{error}");
+        assert_eq!(error.kind(), ErrorKind::RecoverNeeded, "{error}");
     }
 }
 
@@ -164,7 +168,7 @@ fn a_stale_frame_of_the_same_place_is_damage() {
     let second = usize::try_from(ends[1]).unwrap();
     // Either side of the break might be the stale one, so the latest promise is unknown.
     let error = read(&[&new[..second], &old[second..]].concat()).unwrap_err();
-    assert_eq!((error.exit_code(), damage(&error)), (22, Damage::Chain));
+    assert_eq!((error.kind(), damage(&error)), (ErrorKind::RecoverNeeded, Damage::Chain));
 }
 
 /// Writes that a disk acknowledged but did not persist.

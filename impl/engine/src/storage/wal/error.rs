@@ -4,6 +4,7 @@ use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use crate::error::{Error, ErrorKind};
 use crate::storage::identity::Identity;
 
 /// The kind of damage to a part of the log that was once durable.
@@ -188,15 +189,14 @@ pub enum LogError {
 }
 
 impl LogError {
-    /// The exit code of a command that ends with this error: 20 data that no damage explains, 21 wrong cluster or server,
-    /// 22 `recover` needed, 23 disk error, else 1.
-    pub fn exit_code(&self) -> u8 {
+    /// Its kind as an [`Error`]. Damage that a recovery mends counts as a need for that recovery.
+    pub fn kind(&self) -> ErrorKind {
         match self {
-            Self::Damaged { damage: Damage::Undecodable, .. } => 20,
-            Self::WrongIdentity { .. } => 21,
-            Self::Damaged { .. } | Self::NotBegun { .. } | Self::Gone { .. } => 22,
-            Self::Disk { .. } | Self::NoRoom { .. } | Self::Poisoned { .. } => 23,
-            Self::OtherVersion { .. } | Self::Locked { .. } | Self::Begun { .. } => 1,
+            Self::Damaged { damage: Damage::Undecodable, .. } => ErrorKind::DamagedData,
+            Self::WrongIdentity { .. } => ErrorKind::WrongIdentity,
+            Self::Damaged { .. } | Self::NotBegun { .. } | Self::Gone { .. } => ErrorKind::RecoverNeeded,
+            Self::Disk { .. } | Self::NoRoom { .. } | Self::Poisoned { .. } => ErrorKind::Disk,
+            Self::OtherVersion { .. } | Self::Locked { .. } | Self::Begun { .. } => ErrorKind::Other,
         }
     }
 
@@ -237,7 +237,7 @@ impl LogError {
     }
 }
 
-/// The remedy for a missing log. It looks at the directory, because a released variant can get no field for what is left there.
+/// The remedy for a missing log. It depends on what is left in the directory.
 fn without_log(dir: &Path) -> String {
     let cause = match super::directory::sign_of_use(dir) {
         Some(file) => format!("{} shows that this server has run, so its promises and votes are missing.", file.display()),
@@ -276,6 +276,12 @@ pub(super) fn grouped(number: u64) -> String {
         text.push(digit);
     }
     text
+}
+
+impl From<LogError> for Error {
+    fn from(error: LogError) -> Self {
+        Self::new(error.kind(), error)
+    }
 }
 
 #[cfg(test)]

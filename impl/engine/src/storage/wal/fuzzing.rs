@@ -73,7 +73,7 @@ mod tests {
         reseal_segment(&mut segment, IDENTITY);
         assert_eq!(segment, written);
 
-        let [old, new] = [40, 50].map(|slot| postcard::to_allocvec(&committed(slot)).unwrap());
+        let [old, new] = [40, 50].map(|slot| postcard::to_vec(&committed(slot)).unwrap());
         let at = segment.windows(old.len()).position(|bytes| bytes == old).unwrap();
         segment[at..at + new.len()].copy_from_slice(&new);
         reseal_segment(&mut segment, IDENTITY);

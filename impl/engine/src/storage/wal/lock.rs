@@ -1,17 +1,14 @@
 //! One process per directory: a lock that the operating system releases when its holder exits.
 //!
-//! The lock is on the directory itself, which nobody removes for being stale. A file in it is locked too: earlier releases look only
-//! at that, and NFS shows other machines only the locks on files.
+//! The lock is on the directory itself, which nobody removes for being stale. A file in it is locked too: NFS shows other machines
+//! only the locks on files.
 
-use std::fs::File;
+use std::fs::{File, TryLockError};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::thread::sleep;
 use std::time::Duration;
-
-use rustix::fs::{FlockOperation, flock};
-use rustix::io::Errno;
 
 use super::directory::{LOCK, read_note};
 use super::error::LogError;
@@ -50,14 +47,14 @@ impl Lock {
 pub(super) fn take(dir: &Path) -> Result<Lock, LogError> {
     let path = dir.join(LOCK);
     let refusal = |error| match error {
-        Errno::WOULDBLOCK => LogError::Locked { path: dir.to_owned(), pid: holder(dir) },
-        error => LogError::disk(dir, 0, "lock the directory")(error),
+        TryLockError::WouldBlock => LogError::Locked { path: dir.to_owned(), pid: holder(dir) },
+        TryLockError::Error(error) => LogError::disk(dir, 0, "lock the directory")(error),
     };
     let directory = File::open(dir).map_err(LogError::disk(dir, 0, "open the directory"))?;
     // A file system that locks only files is no reason to refuse.
-    let locked = lock(&directory, FlockOperation::NonBlockingLockExclusive);
-    if locked == Err(Errno::WOULDBLOCK) {
-        return Err(refusal(Errno::WOULDBLOCK));
+    let locked = lock(&directory, File::try_lock);
+    if matches!(locked, Err(TryLockError::WouldBlock)) {
+        return Err(refusal(TryLockError::WouldBlock));
     }
     let is_full =
         |error: &io::Error| matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded);
@@ -68,7 +65,7 @@ pub(super) fn take(dir: &Path) -> Result<Lock, LogError> {
         }
         opened => opened.map_err(LogError::disk(&path, 0, "open the lock file"))?,
     };
-    lock(&file, FlockOperation::NonBlockingLockExclusive).map_err(refusal)?;
+    lock(&file, File::try_lock).map_err(refusal)?;
     let names_another = file.metadata().is_ok_and(|it| it.len() > 0);
     let lock = Lock { file: Some(file), _directory: directory };
     if names_another {
@@ -79,27 +76,26 @@ pub(super) fn take(dir: &Path) -> Result<Lock, LogError> {
 
 /// The process that has the directory open, if any. Changes nothing, and takes shared locks only briefly.
 pub(super) fn look(dir: &Path) -> Result<Option<Holder>, LogError> {
-    let is_held =
-        |path: &Path| match File::open(path).map(|file| lock(&file, FlockOperation::NonBlockingLockShared)) {
-            Ok(Ok(())) => Ok(false),
-            Ok(Err(Errno::WOULDBLOCK)) => Ok(true),
-            Ok(Err(error)) => Err(LogError::disk(path, 0, "check the lock")(error)),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
-            Err(error) => Err(LogError::disk(path, 0, "open the lock file")(error)),
-        };
+    let is_held = |path: &Path| match File::open(path).map(|file| lock(&file, File::try_lock_shared)) {
+        Ok(Ok(())) => Ok(false),
+        Ok(Err(TryLockError::WouldBlock)) => Ok(true),
+        Ok(Err(TryLockError::Error(error))) => Err(LogError::disk(path, 0, "check the lock")(error)),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
+        Err(error) => Err(LogError::disk(path, 0, "open the lock file")(error)),
+    };
     let is_held = is_held(&dir.join(LOCK))? || is_held(dir).unwrap_or(false);
     Ok(is_held.then(|| Holder { pid: holder(dir) }))
 }
 
 /// Takes the lock, retrying briefly if it is held.
-fn lock(file: &File, how: FlockOperation) -> Result<(), Errno> {
+fn lock(file: &File, try_lock: fn(&File) -> Result<(), TryLockError>) -> Result<(), TryLockError> {
     for _ in 1..TRIES {
-        match flock(file, how) {
-            Err(Errno::WOULDBLOCK) => sleep(TRY_EVERY),
+        match try_lock(file) {
+            Err(TryLockError::WouldBlock) => sleep(TRY_EVERY),
             result => return result,
         }
     }
-    flock(file, how)
+    try_lock(file)
 }
 
 /// The pid of the lock's holder, which may have exited, or not have written its pid yet.
@@ -130,12 +126,12 @@ mod tests {
     }
 
     #[test]
-    fn this_release_and_one_that_locks_only_the_file_keep_each_other_out() {
+    fn a_process_that_sees_only_the_lock_on_the_file_is_kept_out_and_keeps_others_out() {
         let dir = tempfile::tempdir().unwrap();
         let (ours, theirs) = (take(dir.path()).unwrap(), File::open(dir.path().join(LOCK)).unwrap());
-        assert_eq!(flock(&theirs, FlockOperation::NonBlockingLockExclusive), Err(Errno::WOULDBLOCK));
+        assert_matches!(theirs.try_lock(), Err(TryLockError::WouldBlock));
         drop(ours);
-        flock(&theirs, FlockOperation::LockExclusive).unwrap();
+        theirs.lock().unwrap();
         assert_held(dir.path());
     }
 

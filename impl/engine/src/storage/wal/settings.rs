@@ -6,17 +6,17 @@
 //! The file is written before the first record that [depends on settings](Settings::affect), and so before any vote is sent. Until
 //! then, a misconfigured server can still be corrected.
 
-use std::io::ErrorKind;
+use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
 use spec::Record;
-use thiserror::Error;
 
 use super::directory::read_note;
 use super::error::LogError;
 use super::file::{self, DataFile};
 use super::segment::sync_directory;
+use crate::error::{Error, ErrorKind};
 use crate::payload::Payload;
 use crate::settings::Settings;
 
@@ -25,7 +25,7 @@ const FILE: &str = "settings";
 const GROUPS_FILE: &str = "groups";
 
 /// Why a server must not be started with these settings on this data. Nothing was changed.
-#[derive(Debug, Error)]
+#[derive(Debug, thiserror::Error)]
 pub enum SettingsError {
     /// The data was written with other settings.
     #[error("{}: {}", path.display(), made_with.refusal(*wanted))]
@@ -87,8 +87,8 @@ fn read<T>(path: &Path, parse: impl Fn(&str) -> Option<T>) -> Result<Option<T>, 
     let damaged = || SettingsError::Damaged(path.to_owned());
     match read_note(path) {
         Ok(text) => parse(&text).map(Some).ok_or_else(damaged),
-        Err(error) if error.kind() == ErrorKind::InvalidData => Err(damaged()),
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        Err(error) if error.kind() == io::ErrorKind::InvalidData => Err(damaged()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(error) => Err(LogError::disk(path, 0, "read the file")(error).into()),
     }
 }
@@ -114,10 +114,20 @@ pub fn write(dir: &Path, name: &str, text: &str) -> Result<(), LogError> {
     sync_directory(dir)
 }
 
+impl From<SettingsError> for Error {
+    fn from(error: SettingsError) -> Self {
+        let kind = match &error {
+            SettingsError::Changed { .. } => ErrorKind::Invalid,
+            SettingsError::Damaged(_) => ErrorKind::DamagedData,
+            SettingsError::Disk(error) => error.kind(),
+        };
+        Self::new(kind, error)
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use std::assert_matches;
-    use std::fs;
+    use std::{assert_matches, fs};
 
     use spec::Slot;
 

@@ -13,6 +13,7 @@ use super::faults::{self, Call};
 use super::segment::{path_of, segments_in};
 use super::tests::{begin_snapshot, open, vote};
 use super::{Log, LogError, LogOptions};
+use crate::error::ErrorKind;
 use crate::storage::WrittenSnapshot;
 use crate::storage::snapshot::Content;
 
@@ -188,6 +189,6 @@ fn what_the_thread_cannot_remove_is_told_and_nothing_behind_it_is_removed() {
         ended(&mut log, &woken).map(drop)
     });
     let error = error.unwrap_err();
-    assert_eq!((error.path(), error.exit_code()), (in_the_way.as_path(), 23), "{error}");
+    assert_eq!((error.path(), error.kind()), (in_the_way.as_path(), ErrorKind::Disk), "{error}");
     assert!(segments_in(dir.path()).unwrap().starts_with(&before), "what is left has no gap");
 }

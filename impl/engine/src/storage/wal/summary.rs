@@ -116,8 +116,7 @@ impl Summary {
     pub(super) fn write(&self, bytes: &mut Vec<u8>) -> u32 {
         let start = bytes.len();
         bytes.resize(start + FRAME_HEADER_BYTES, 0);
-        let extended = postcard::to_extend(self, std::mem::take(bytes));
-        *bytes = extended.expect("a summary is plain data, and writing it to memory cannot fail");
+        leasehold_transport::append(bytes, self);
         format::pad(bytes, start)
     }
 

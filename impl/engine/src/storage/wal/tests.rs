@@ -19,6 +19,7 @@ use super::{
     Damage, DamagedRange, Identity, Log, LogError, LogOptions, Opened, examine, faults, format, replay,
     segment,
 };
+use crate::error::ErrorKind;
 use crate::payload::Payload;
 use crate::storage::Storage;
 use crate::storage::snapshot::Content;
@@ -346,7 +347,7 @@ fn another_clusters_or_servers_log_is_refused() {
     let dir = directory_with(&bytes);
     for other in [Identity { server: 1, ..IDENTITY }, Identity { cluster: 5, ..IDENTITY }] {
         let error = Log::open(dir.path(), other).map(drop).unwrap_err();
-        assert_eq!(error.exit_code(), 21);
+        assert_eq!(error.kind(), ErrorKind::WrongIdentity);
         assert!(error.to_string().contains(&IDENTITY.to_string()), "{error}");
         assert!(error.to_string().contains(&other.to_string()), "{error}");
     }
@@ -360,7 +361,7 @@ fn a_segment_of_another_server_among_ones_own_is_refused() {
     bytes[..SEGMENT_HEADER_BYTES].copy_from_slice(&header.encode());
     let dir = directory_with(&bytes);
     // Swapping only the header does not help either.
-    assert_eq!(Log::open(dir.path(), identity).map(drop).unwrap_err().exit_code(), 22);
+    assert_eq!(Log::open(dir.path(), identity).map(drop).unwrap_err().kind(), ErrorKind::RecoverNeeded);
 }
 
 #[test]
@@ -370,7 +371,7 @@ fn another_format_is_refused_with_both_versions() {
         bytes[8] = other;
         let dir = directory_with(&bytes);
         let error = open(dir.path(), PLAIN).map(drop).unwrap_err();
-        assert_eq!(error.exit_code(), 1);
+        assert_eq!(error.kind(), ErrorKind::Other);
         let said = error.to_string();
         assert!(
             said.contains(&format!("format version {other},")) && said.contains("reads version 2"),
@@ -402,7 +403,7 @@ fn after_a_failed_write_every_sync_fails() {
     assert_matches!(error, LogError::Disk { operation: "write", .. }, "{error}");
     for _ in 0..2 {
         let error = log.sync().unwrap_err();
-        assert_eq!(error.exit_code(), 23);
+        assert_eq!(error.kind(), ErrorKind::Disk);
         assert_matches!(error, LogError::Poisoned { .. }, "{error}");
         log.append(group, &record);
     }

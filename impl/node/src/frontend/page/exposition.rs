@@ -9,7 +9,7 @@ pub(super) enum Format {
 }
 
 impl Format {
-    /// The format that a request's `Accept` prefers. Without that header it is OpenMetrics, as in earlier releases.
+    /// The format that a request's `Accept` prefers. Without that header it is OpenMetrics.
     pub(super) fn accepted(accept: Option<&str>) -> Self {
         let Some(accept) = accept else { return Self::OpenMetrics };
         let weight = |wanted: &str| {
@@ -35,31 +35,6 @@ impl Format {
             Self::Text => "text/plain; version=0.0.4; charset=utf-8",
         }
     }
-
-    /// Metrics in this format, from OpenMetrics, which is all that the library writes. Only the comments differ: the older format
-    /// has no units, no end mark and no type `info`, and names a family as its samples.
-    pub(super) fn write(self, open_metrics: String) -> String {
-        if self == Self::OpenMetrics {
-            return open_metrics;
-        }
-        let (mut text, mut help) = (String::new(), "");
-        for line in open_metrics.lines() {
-            match line.splitn(4, ' ').collect::<Vec<_>>()[..] {
-                ["#", "HELP", _, of_next] => help = of_next,
-                ["#", "TYPE", name, kind] => {
-                    let (suffix, kind) = match kind {
-                        "counter" => ("_total", kind),
-                        "info" => ("_info", "gauge"),
-                        _ => ("", kind),
-                    };
-                    text += &format!("# HELP {name}{suffix} {help}\n# TYPE {name}{suffix} {kind}\n");
-                }
-                ["#", ..] => {}
-                _ => text.extend([line, "\n"]),
-            }
-        }
-        text
-    }
 }
 
 #[cfg(test)]
@@ -81,14 +56,5 @@ mod tests {
         ] {
             assert_eq!(Format::accepted(accept), format, "{accept:?}");
         }
-    }
-
-    #[test]
-    fn the_older_format_names_families_as_their_samples() {
-        let open = "# HELP a Of a.\n# TYPE a info\na_info{v=\"1 2\"} 1\n\
-                    # HELP b_bytes Of b.\n# TYPE b_bytes counter\n# UNIT b_bytes bytes\nb_bytes_total 2\n# EOF\n";
-        let text = "# HELP a_info Of a.\n# TYPE a_info gauge\na_info{v=\"1 2\"} 1\n\
-                    # HELP b_bytes_total Of b.\n# TYPE b_bytes_total counter\nb_bytes_total 2\n";
-        assert_eq!(Format::Text.write(open.into()), text);
     }
 }

@@ -36,7 +36,7 @@ pub(super) fn report(report: &Report, latest: &LatestReport, servers: &[Address]
         "updates": histogram(&report.updates),
         "work": report.history.last(),
     });
-    leasehold_engine::internal::paths(latest).add_to(&mut object);
+    latest.paths().add_to(&mut object);
     object
 }
 

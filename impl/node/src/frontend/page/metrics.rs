@@ -9,7 +9,7 @@ use leasehold_engine::storage::usage::BytesOnDisk;
 use leasehold_engine::telemetry::{BOUNDS_S, GroupReport, Histogram, PeerReport, Report, reason_name};
 use leasehold_store::kv::Usage;
 use prometheus_client::collector::Collector;
-use prometheus_client::encoding::text::encode;
+use prometheus_client::encoding;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric, MetricEncoder, NoLabelSet};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::metrics::counter::ConstCounter;
@@ -18,12 +18,11 @@ use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::{Registry, Unit};
 use spec::shard::GroupId;
 
+use super::exposition::Format;
 use super::json::{lag, to_seconds};
 
 /// Prometheus' convention is the singular, but its library uses the plural.
 const RATIO: &str = "ratio";
-/// The first release used that plural. Dashboards may still ask for it.
-const RATIO_DEPRECATED: &str = "ratios";
 /// The prefix of every metric name.
 const PREFIX: &str = "leasehold";
 
@@ -41,12 +40,15 @@ pub(super) struct Sizes {
 }
 
 /// All metrics, as OpenMetrics.
-pub(super) fn text(report: &Report, sizes: &Sizes) -> String {
+pub(super) fn text(report: &Report, sizes: &Sizes, format: Format) -> String {
     let mut registry = Registry::with_prefix(PREFIX);
     registry.register_collector(Box::new(Scrape(report.clone(), sizes.clone())));
     let mut text = String::new();
     // Writing to a string does not fail.
-    let _ = encode(&mut text, &registry);
+    let _ = match format {
+        Format::OpenMetrics => encoding::text::encode(&mut text, &registry),
+        Format::Text => encoding::prometheus_text::encode(&mut text, &registry),
+    };
     text
 }
 
@@ -293,16 +295,14 @@ fn clocks(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> 
     ratios(to, "peer_clock_most", most, bound(|rates| rates.most_ppm))
 }
 
-/// A family of ratios, under its name and under its deprecated one.
+/// A family of ratios.
 fn ratios(
     to: &mut DescriptorEncoder<'_>,
     name: &str,
     help: &str,
-    metrics: impl Iterator<Item = Labelled<[(&'static str, String); 1], f64>> + Clone,
+    metrics: impl Iterator<Item = Labelled<[(&'static str, String); 1], f64>>,
 ) -> Result<(), Error> {
-    family(to, name, help, Some(&Unit::Other(RATIO.into())), metrics.clone(), ConstGauge::new)?;
-    let help = format!("Deprecated name of {PREFIX}_{name}_{RATIO}");
-    family(to, name, &help, Some(&Unit::Other(RATIO_DEPRECATED.into())), metrics, ConstGauge::new)
+    family(to, name, help, Some(&Unit::Other(RATIO.into())), metrics, ConstGauge::new)
 }
 
 /// A metric without labels.

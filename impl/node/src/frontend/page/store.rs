@@ -12,8 +12,9 @@ use hyper::body::{Body as _, Bytes, Incoming};
 use hyper::header::{ACCEPT_RANGES, CONTENT_RANGE, ETAG, HeaderValue, ORIGIN};
 use hyper::{Method, Request, StatusCode};
 use leasehold_engine::clock::millis;
-use leasehold_engine::host::NodeError;
-use leasehold_store::client::{ClientError, REQUEST_BYTES_MAX};
+use leasehold_engine::error::{Error, ErrorKind};
+use leasehold_store::client;
+use leasehold_store::client::REQUEST_BYTES_MAX;
 use leasehold_store::kv::router::{Groups, OVER_QUOTA, Router};
 use leasehold_store::kv::{Action, Change, Condition, Entry, Lifetime, Outcome, Question, Reply, Step};
 use leasehold_transport::Role;
@@ -142,7 +143,7 @@ impl Store {
     async fn await_group<T>(
         &self,
         key: &[u8],
-        request: impl Future<Output = Result<T, NodeError>>,
+        request: impl Future<Output = Result<T, Error>>,
         deadline: Instant,
         so: &str,
     ) -> Result<T, Answer> {
@@ -204,7 +205,7 @@ fn outcomes<const STEPS: usize>(reply: Reply) -> Result<[Outcome; STEPS], Answer
     };
     match reply {
         Reply::Outcomes(outcomes) => outcomes.try_into().map_err(|_| unsupported()),
-        OVER_QUOTA => Err(http::say(StatusCode::INSUFFICIENT_STORAGE, &ClientError::OverQuota.to_string())),
+        OVER_QUOTA => Err(http::say(StatusCode::INSUFFICIENT_STORAGE, &client::over_quota().to_string())),
         _ => Err(unsupported()),
     }
 }
@@ -226,9 +227,9 @@ fn late(seconds: u64, why: Option<String>, so: &str) -> Answer {
     http::say(StatusCode::SERVICE_UNAVAILABLE, &sentence)
 }
 
-fn failed(error: &NodeError) -> Answer {
-    let status = match error {
-        NodeError::TooLong { .. } => StatusCode::PAYLOAD_TOO_LARGE,
+fn failed(error: &Error) -> Answer {
+    let status = match error.kind() {
+        ErrorKind::TooLong => StatusCode::PAYLOAD_TOO_LARGE,
         _ => StatusCode::SERVICE_UNAVAILABLE,
     };
     http::say(status, &error.to_string())

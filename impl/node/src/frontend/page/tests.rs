@@ -8,6 +8,7 @@ use leasehold_store::kv::Usage;
 use leasehold_transport::Role;
 use spec::LocalTime;
 
+use super::exposition::Format;
 use super::fuzzing::stopped_store;
 use super::*;
 
@@ -228,7 +229,8 @@ fn a_page_for_everybody_is_asked_for_by_name() {
 
 #[test]
 fn the_metrics_are_the_golden_ones() {
-    let text = metrics::text(&report(), &sizes()).replace(env!("CARGO_PKG_VERSION"), "VERSION");
+    let text =
+        metrics::text(&report(), &sizes(), Format::OpenMetrics).replace(env!("CARGO_PKG_VERSION"), "VERSION");
     let path = &crate::frontend::in_checkout("impl/tests/golden/metrics.txt");
     if env::var_os("UPDATE_GOLDEN").is_some() {
         fs::write(path, &text).unwrap();
@@ -238,7 +240,7 @@ fn the_metrics_are_the_golden_ones() {
 
 /// The families of the golden metrics: name as it is queried, kind, help.
 fn families() -> Vec<(String, String, String)> {
-    let text = metrics::text(&report(), &sizes());
+    let text = metrics::text(&report(), &sizes(), Format::OpenMetrics);
     let help = |name: &str| {
         let prefix = format!("# HELP {name} ");
         text.lines().find_map(|line| line.strip_prefix(&prefix)).unwrap().trim_end_matches('.').to_owned()

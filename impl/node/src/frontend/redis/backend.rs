@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use leasehold_engine::host::NodeError;
+use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_store::kv::router::{Groups, Moment, Router};
 use leasehold_store::kv::{Action, Change, Dialect, Question, Reply, Step};
 use spec::shard::GroupId;
@@ -210,7 +210,7 @@ fn keys_of(request: &Request) -> impl Iterator<Item = &Vec<u8>> {
 }
 
 async fn of_moment<T>(
-    read: impl Future<Output = Result<Moment<T>, NodeError>>,
+    read: impl Future<Output = Result<Moment<T>, Error>>,
     limit: Duration,
     reply: impl FnOnce(T) -> Frame,
 ) -> Option<Frame> {
@@ -228,12 +228,12 @@ fn late(outcome: &str, seconds: u64, why: Option<String>) -> String {
     format!("{outcome}. No answer within {seconds} s: {why}")
 }
 
-fn with_code(error: &NodeError) -> String {
-    let code = match error {
-        NodeError::OutcomeUnknown => "UNKNOWN",
-        NodeError::Stopped => "CLUSTERDOWN",
-        NodeError::Busy | NodeError::Removed => "TRYAGAIN",
-        NodeError::TooLong { .. } => "ERR",
+fn with_code(error: &Error) -> String {
+    let code = match error.kind() {
+        _ if error.may_be_applied() => "UNKNOWN",
+        ErrorKind::Stopped => "CLUSTERDOWN",
+        ErrorKind::Busy | ErrorKind::Removed => "TRYAGAIN",
+        _ => "ERR",
     };
     format!("{code} {error}")
 }

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::host::{Applied, NodeError};
 use leasehold_store::kv::router::{Groups, MOVED, OVER_QUOTA, Router};
 use leasehold_store::kv::{Change, Question, Reply, STEPS_MAX, Step};
@@ -18,7 +19,8 @@ use tokio::time::timeout;
 use super::job::OnConflict;
 use super::limits::ANSWER_TIMEOUT;
 use super::task::{Request, size};
-use crate::handle::{Handle, Pending};
+use crate::handle::Handle;
+use leasehold_store::pending::Pending;
 
 /// Maximum batches in flight in a lane: while one is agreed on, the next is being sent. Full batches of updates gain nothing by
 /// waiting, so they may fill the leader's window.
@@ -32,7 +34,7 @@ const LARGE_UNDER_WAY_MAX: usize = 4;
 /// How long an update is pursued. Longer than its client waits, so that a slow transaction still unlocks its keys.
 const UPDATE_TIMEOUT: Duration = Duration::from_secs(10);
 
-type Answer = Result<Reply, NodeError>;
+type Answer = Result<Reply, Error>;
 
 /// The requests of all connections.
 #[derive(Debug)]
@@ -109,7 +111,7 @@ impl Batches {
         } else {
             self.enqueue(route, waiting);
         }
-        answer.await.unwrap_or(Err(NodeError::OutcomeUnknown))
+        answer.await.unwrap_or_else(|_| Err(NodeError::OutcomeUnknown.into()))
     }
 
     fn senders_max(&self, route: &Route, lane: &Lane) -> usize {
@@ -185,7 +187,9 @@ impl Batches {
             Request::Query(Question::Read(steps))
         };
         // The caller may have gone, in every case below.
-        match send(&self.impatient.clone().confined_to(route.groups.clone()), together).await {
+        let answer = send(&self.impatient.clone().confined_to(route.groups.clone()), together).await;
+        let failed = answer.as_ref().err().map(Error::kind);
+        match answer {
             Ok(Reply::Outcomes(outcomes)) => {
                 let mut outcomes = outcomes.into_iter();
                 for Waiting { request, done, .. } in batch {
@@ -194,7 +198,7 @@ impl Batches {
                 }
             }
             // A key is locked or overdue, or has moved. Nothing was applied, here and in the next two cases.
-            Err(NodeError::Busy) | Ok(MOVED | Reply::Overdue) => {
+            _ if failed == Some(ErrorKind::Busy) || matches!(answer, Ok(MOVED | Reply::Overdue)) => {
                 for waiting in batch {
                     match waiting.on_conflict {
                         OnConflict::Wait | OnConflict::Stay => self.send_alone(waiting, route, None),
@@ -209,7 +213,9 @@ impl Batches {
                     .into_iter()
                     .for_each(|waiting| self.send_alone(waiting, route, Some(Arc::clone(&turns))));
             }
-            Ok(OVER_QUOTA) | Err(NodeError::TooLong { .. }) if batch.len() > 1 => {
+            _ if batch.len() > 1
+                && (failed == Some(ErrorKind::TooLong) || matches!(answer, Ok(OVER_QUOTA))) =>
+            {
                 batch.into_iter().for_each(|waiting| self.send_alone(waiting, route, None));
             }
             answer => batch.into_iter().for_each(|Waiting { done, .. }| drop(done.send(answer.clone()))),
@@ -249,13 +255,13 @@ impl Batches {
     }
 }
 
-async fn send(store: &Router<impl Groups<Error = NodeError>>, request: Request) -> Answer {
+async fn send(store: &Router<impl Groups>, request: Request) -> Answer {
     match request {
         Request::Update(change) => store.change(change).await.map(|(_, reply)| reply),
         // The node retries until it gets a response, but no client waits that long.
         Request::Query(question) => timeout(ANSWER_TIMEOUT + store.reach().extra_wait(), store.ask(question))
             .await
-            .unwrap_or(Err(NodeError::Busy)),
+            .unwrap_or_else(|_| Err(NodeError::Busy.into())),
     }
 }
 
@@ -273,8 +279,6 @@ fn steps_of(request: &Request) -> &[Step] {
 struct Impatient(Handle);
 
 impl Groups for Impatient {
-    type Error = NodeError;
-
     fn propose(&self, group: GroupId, change: Vec<u8>) -> Pending<Applied> {
         Groups::propose(&self.0, group, change)
     }
@@ -295,17 +299,13 @@ impl Groups for Impatient {
         Duration::ZERO
     }
 
-    fn late(&self) -> NodeError {
-        NodeError::Busy
+    fn late(&self) -> Error {
+        NodeError::Busy.into()
     }
 
     /// Not `Busy`, after which the request is sent again.
-    fn unexpected() -> NodeError {
-        NodeError::OutcomeUnknown
-    }
-
-    fn is_removed(error: &NodeError) -> bool {
-        Handle::is_removed(error)
+    fn unexpected() -> Error {
+        NodeError::OutcomeUnknown.into()
     }
 }
 

@@ -4,12 +4,12 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use thiserror::Error;
+use leasehold_engine::error::{Error, ErrorKind};
 use tokio_rustls::rustls;
 use tokio_rustls::rustls::pki_types::pem;
 
 /// Why Redis' protocol cannot be served.
-#[derive(Debug, Error)]
+#[derive(Debug, thiserror::Error)]
 pub enum RedisError {
     /// Others could read and change everything.
     #[error(
@@ -47,5 +47,15 @@ fn cause(error: &pem::Error) -> String {
     match error {
         pem::Error::Io(error) => error.to_string(),
         error => format!("{error}. It should be in PEM format"),
+    }
+}
+
+impl From<RedisError> for Error {
+    fn from(error: RedisError) -> Self {
+        let kind = match &error {
+            RedisError::Bind { .. } => ErrorKind::Other,
+            _ => ErrorKind::Invalid,
+        };
+        Self::new(kind, error)
     }
 }

@@ -98,7 +98,7 @@ fn load(text: &[u8]) -> Result<(String, Script), Failure> {
         ));
     };
     let hash = digest(&SHA1_FOR_LEGACY_USE_ONLY, text);
-    let hash: String = hash.as_ref().iter().map(|byte| format!("{byte:02x}")).collect();
+    let hash = const_hex::encode(hash);
     if of_hash(hash.as_bytes()).is_none() {
         let mut loaded = LOADED.lock().unwrap_or_else(PoisonError::into_inner);
         if loaded.len() == LOADED_MAX {

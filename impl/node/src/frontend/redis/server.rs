@@ -25,7 +25,7 @@ use super::sentinel::{Candidate, Sentinel};
 use super::session::{Session, Surroundings};
 use super::stream::Stream;
 use super::tls::Tls;
-use crate::config::{Configuration, NodeConfig, RedisAddress, RedisClient, RedisOrder};
+use crate::config::{NodeConfig, RedisAddress, RedisClient, RedisOrder};
 use crate::descriptors::Connections;
 use crate::frontend::listener::{Listener, ListenerConfig, keep_alive};
 use crate::handle::Handle;
@@ -99,19 +99,14 @@ impl Plan {
     ///
     /// # Errors
     /// If the address cannot be bound.
-    pub(crate) fn start(
-        self,
-        configuration: &Configuration,
-        store: Router<Handle>,
-    ) -> Result<Redis, RedisError> {
+    pub(crate) fn start(self, config: &NodeConfig, store: Router<Handle>) -> Result<Redis, RedisError> {
         let Self { address, tls } = self;
-        let config = &configuration.base;
         let shared = Arc::new(Shared {
             backend: Arc::new(Backend::new(store, config.redis_servers.clone(), config.window_bytes)),
             accounts: config.redis_clients.clone().into(),
             tls: tls.clone(),
             announced: config.redis_servers.get(usize::from(config.server)).cloned(),
-            order: configuration.redis_order,
+            order: config.redis_order,
             cursors: Arc::default(),
             budget: Budget::new(memory::Limits::of_this_process().client_budget()),
             connections: AtomicU64::new(1),
@@ -130,7 +125,7 @@ impl Plan {
         };
         let listener = listen("redis", address, Port::Store)?;
         let store_port = listener.address().port();
-        let sentinel = configuration.redis_sentinel_port.map(|port| {
+        let sentinel = config.redis_sentinel_port.map(|port| {
             listen("sentinel", SocketAddr::new(address.ip(), port.get()), Port::Sentinel { store_port })
         });
         Ok(Redis { listener, _sentinel: sentinel.transpose()?, tls })

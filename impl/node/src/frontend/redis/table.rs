@@ -2,8 +2,8 @@
 //!
 //! A new command is a row here, an arm of `parse` in `strings.rs`, and a template in `impl/tests/store/redis/differential/commands.rs`.
 //! If the store has no `Action` for it, put a new one last in `kv/request.rs`. The compiler then finds what must change, except
-//! for `Step::only_reads` and the size estimates in `task.rs` and `feed/spill.rs`. A new action changes the log's format and a
-//! released type, so read `CONTRIBUTING.md` first.
+//! for `Step::only_reads` and the size estimates in `task.rs` and `feed/spill.rs`. A new action changes the log's format,
+//! so read `CONTRIBUTING.md` first.
 
 use super::resp::{Arguments, Frame, array, bulk, count, excerpt, is, map, number, simple};
 use super::task::{Failure, unsupported, wrong_arity};

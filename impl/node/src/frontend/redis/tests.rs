@@ -4,7 +4,7 @@ use std::assert_matches;
 use std::sync::Arc;
 
 use leasehold_engine::clock::millis;
-use leasehold_engine::internal::switch_of_store;
+use leasehold_engine::host::switch_of_store;
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_store::kv::{Reply, Store};
 use spec::{LocalTime, ServerId, Slot};

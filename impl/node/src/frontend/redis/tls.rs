@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use leasehold_engine::internal::{TEXT_BYTES_MAX, read_file};
+use leasehold_engine::input::read_text;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::pki_types::pem::{self, PemObject};
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
@@ -194,9 +194,10 @@ fn read_key(path: &Path) -> Result<PrivateKeyDer<'static>, RedisError> {
     PrivateKeyDer::from_pem_slice(&text).map_err(|source| RedisError::File { path: path.into(), source })
 }
 
-/// A file's bytes, without the byte order mark that some editors add.
+/// A file's text, in UTF-8.
 fn read(path: &Path) -> Result<Vec<u8>, RedisError> {
-    let bytes = read_file(path, TEXT_BYTES_MAX)
+    let bytes = read_text(path)
+        .map(String::into_bytes)
         .map_err(|error| RedisError::File { path: path.into(), source: pem::Error::Io(error) })?;
     // The parser would quote all of such a line.
     if bytes
@@ -208,7 +209,7 @@ fn read(path: &Path) -> Result<Vec<u8>, RedisError> {
             "its `BEGIN` line is too long for PEM. Were its line breaks lost?".into(),
         ));
     }
-    Ok(bytes.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(&bytes).to_vec())
+    Ok(bytes)
 }
 
 fn unusable(path: &Path, reason: String) -> RedisError {

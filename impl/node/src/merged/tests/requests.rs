@@ -3,8 +3,8 @@
 use std::assert_matches;
 
 use leasehold_engine::host::NodeError;
-use leasehold_engine::internal::Work;
 use leasehold_engine::payload::Payload;
+use leasehold_engine::server::Work;
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
 use spec::{LocalTime, ServerId, Slot};
 use tokio::sync::oneshot::channel;
@@ -115,7 +115,7 @@ fn a_queue_is_bounded_in_bytes_and_sends_nothing_that_was_cancelled() {
     let (mut queue, long) = (Queue::new(usize::MAX), Payload::from(vec![0; 1 << 20]));
     let mut push = |update: &Payload| {
         let (done, mut result) = channel();
-        queue.push(update.clone(), done, "busy");
+        queue.push(update.clone(), done, || "busy");
         result.try_recv().is_err().then_some(result)
     };
     let [_first, cancelled, _third] = ["a", "b", "c"].map(|it| push(&it.into()));

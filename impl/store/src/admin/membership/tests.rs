@@ -173,7 +173,7 @@ fn a_final_refusal_advises_no_rerun() {
     let says = |refusal| {
         let (done, cause) =
             (vec![Step::Join { group: 0, servers: set(&[6]) }], Cause::Refused { group: 1, refusal });
-        crate::admin::Error { done, uncertain: None, cause }.to_string().contains("rerun this command")
+        crate::admin::Unfinished { done, uncertain: None, cause }.to_string().contains("rerun this command")
     };
     assert_eq!([Refusal::Missing(set(&[6])), Refusal::Removed(set(&[6]))].map(says), [true, false]);
 }

@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use leasehold_engine::error::{Error, ErrorKind};
 use spec::Slot;
 use spec::shard::TransactionId;
 
@@ -14,7 +15,7 @@ use super::error::FeedError;
 use super::merge::Merge;
 use super::start::{Slots, ask};
 use crate::client::store::Frozen;
-use crate::client::{ClientError, span};
+use crate::client::{span, unexpected};
 use crate::kv::effect::Applied;
 use crate::kv::router::Groups;
 use crate::kv::{Question, Reply};
@@ -36,7 +37,7 @@ pub(super) struct Cutter {
 
 impl Cutter {
     /// Gives `sink` everything up to a state that the store had during the call.
-    pub(super) async fn reach<E: From<FeedError>>(
+    pub(super) async fn reach<E: From<Error>>(
         &mut self,
         merge: &mut Merge,
         sink: &mut impl FnMut(Applied) -> Result<(), E>,
@@ -60,26 +61,26 @@ impl Cutter {
             }
             let Some(frozen) = self.freeze(merge).await? else { continue };
             let cut = frozen.slots().clone();
-            if merge.client().store().thaw(frozen).await.map_err(FeedError::from)? {
+            if merge.client().store().thaw(frozen).await? {
                 return follow_to(merge, &cut, sink).await;
             }
         }
-        Err(FeedError::TooBusy.into())
+        Err(Error::from(FeedError::TooBusy).into())
     }
 
     /// Freezes all groups; none if this client may not.
-    pub(super) async fn freeze(&mut self, merge: &Merge) -> Result<Option<Frozen>, FeedError> {
+    async fn freeze(&mut self, merge: &Merge) -> Result<Option<Frozen>, Error> {
         self.cannot_freeze |= !merge.silent().is_empty();
         if self.cannot_freeze {
             return Ok(None);
         }
         let frozen = merge.client().store().freeze().await;
-        self.cannot_freeze = matches!(frozen, Err(ClientError::Forbidden));
+        self.cannot_freeze = matches!(frozen, Err(ref error) if error.kind() == ErrorKind::Forbidden);
         Ok(if self.cannot_freeze { None } else { Some(frozen?) })
     }
 
     /// Reads on until no transaction is split. Returns false if it gives up.
-    async fn complete_transactions<E: From<FeedError>>(
+    async fn complete_transactions<E: From<Error>>(
         &mut self,
         merge: &mut Merge,
         sink: &mut impl FnMut(Applied) -> Result<(), E>,
@@ -108,7 +109,7 @@ impl Cutter {
 
 /// Gives `sink` everything up to the slots of a freeze. A group that the freeze lacks is read to its end: that group is removed, but
 /// perhaps only after the directory's frozen slot.
-pub(super) async fn follow_to<E: From<FeedError>>(
+async fn follow_to<E: From<Error>>(
     merge: &mut Merge,
     cut: &Slots,
     sink: &mut impl FnMut(Applied) -> Result<(), E>,
@@ -125,7 +126,7 @@ pub(super) async fn follow_to<E: From<FeedError>>(
 }
 
 /// Reads past the transactions that had committed in some groups before the feed began, and so cannot be seen whole.
-async fn pass_start<E: From<FeedError>>(
+async fn pass_start<E: From<Error>>(
     merge: &mut Merge,
     sink: &mut impl FnMut(Applied) -> Result<(), E>,
 ) -> Result<(), E> {
@@ -133,7 +134,7 @@ async fn pass_start<E: From<FeedError>>(
     let (mut early, mut waited) = (prepared(merge).await?, Duration::ZERO);
     while !early.is_empty() {
         if waited >= merge.client().timeout() {
-            return Err(FeedError::from(merge.client().late()).into());
+            return Err(merge.client().late().into());
         }
         merge.client().pause(PAUSE).await;
         waited += PAUSE;
@@ -149,13 +150,13 @@ async fn pass_start<E: From<FeedError>>(
 }
 
 /// The transactions that are prepared in any group.
-pub(super) async fn prepared(merge: &Merge) -> Result<BTreeSet<TransactionId>, FeedError> {
+pub(super) async fn prepared(merge: &Merge) -> Result<BTreeSet<TransactionId>, Error> {
     let mut all = BTreeSet::new();
     for group in merge.slots().into_keys() {
         match ask(&merge.client().in_group(group), &Question::Unfinished).await {
             Ok((_, Reply::Unfinished { prepared, .. })) => all.extend(prepared.into_iter().map(|(id, _)| id)),
-            Err(ClientError::Removed(_)) => {}
-            other => return Err(other.err().unwrap_or(ClientError::Unexpected).into()),
+            Err(error) if error.kind() == ErrorKind::Removed => {}
+            other => return Err(other.err().unwrap_or_else(unexpected)),
         }
     }
     Ok(all)

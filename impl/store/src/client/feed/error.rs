@@ -2,19 +2,13 @@
 
 use std::io;
 
+use leasehold_engine::error::{Error, ErrorKind};
 use spec::Slot;
 use spec::shard::GroupId;
-use thiserror::Error;
-
-use crate::client::ClientError;
 
 /// Why a watch or an export cannot go on.
-#[derive(Debug, Error)]
-#[non_exhaustive]
-pub enum FeedError {
-    /// A request failed. A watch may be continued.
-    #[error(transparent)]
-    Client(#[from] ClientError),
+#[derive(Debug, thiserror::Error)]
+pub(super) enum FeedError {
     /// The reader has fallen behind what the servers keep of a group's log.
     #[error(
         "slot {asked} of group {group} is no longer in the log, which begins at slot {first}: changes were missed"
@@ -27,6 +21,12 @@ pub enum FeedError {
         /// The first slot that a server still has.
         first: Slot,
     },
+    /// The export has fallen behind what the servers keep.
+    #[error(
+        "this client cannot read the log as fast as it is written: export from a machine that is less busy or nearer to the \
+         servers, or under a lighter load"
+    )]
+    Outrun,
     /// The watch may have missed a group's last changes.
     #[error("group {0} was removed before its log was read to the end: changes may have been missed")]
     Removed(GroupId),
@@ -39,12 +39,6 @@ pub enum FeedError {
          moment, which takes a key that may write and a majority in every group"
     )]
     TooBusy,
-    /// Keys moved during an export from servers that do not report which.
-    #[error(
-        "keys moved between groups during the export, and servers of an earlier release do not say which: export again \
-         when `leasehold groups` has finished"
-    )]
-    Regrouped,
     /// A group without partitions was left out, and turns out to matter.
     #[error(
         "group {0} was left out, but takes part in a move or a transaction: begin again when `leasehold status` finds it well"
@@ -53,4 +47,18 @@ pub enum FeedError {
     /// The export's [`Scratch`](super::Scratch) failed.
     #[error("the export's temporary data: {0}")]
     Scratch(io::Error),
+}
+
+impl From<FeedError> for Error {
+    fn from(error: FeedError) -> Self {
+        let kind = match &error {
+            FeedError::Trimmed { .. } | FeedError::Outrun | FeedError::Removed(_) | FeedError::Silent(_) => {
+                ErrorKind::MissedChanges
+            }
+            FeedError::Start(_) => ErrorKind::Invalid,
+            FeedError::TooBusy => ErrorKind::Busy,
+            FeedError::Scratch(_) => ErrorKind::Other,
+        };
+        Self::new(kind, error)
+    }
 }

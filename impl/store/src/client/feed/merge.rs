@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use leasehold_engine::error::Error;
 use litemap::LiteMap;
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId, TransactionId};
@@ -55,7 +56,7 @@ impl Merge {
         prefix: &[u8],
         start: &Start,
         purpose: Purpose,
-    ) -> Result<Self, FeedError> {
+    ) -> Result<Self, Error> {
         let Position { slots, removed, silent } = start.resolve(client).await?;
         let mut merge = Self {
             client: client.clone(),
@@ -121,7 +122,7 @@ impl Merge {
     }
 
     /// Asks each group once for more. Returns whether any had some, and how far each is fetched.
-    pub(super) async fn poll(&mut self) -> Result<(bool, Slots), FeedError> {
+    pub(super) async fn poll(&mut self) -> Result<(bool, Slots), Error> {
         let mut is_news = false;
         for (_, feed) in &mut self.feeds {
             is_news |= feed.poll().await?;
@@ -135,7 +136,7 @@ impl Merge {
     }
 
     /// Adds the present end of the log for each group that `limits` lacks. Returns whether there was one.
-    pub(super) async fn extend_to_now(&mut self, limits: &mut Slots) -> Result<bool, FeedError> {
+    pub(super) async fn extend_to_now(&mut self, limits: &mut Slots) -> Result<bool, Error> {
         let groups: Vec<_> = self.feeds.keys().copied().filter(|group| !limits.contains_key(group)).collect();
         let now = self.now(groups).await?;
         let is_any = !now.is_empty();
@@ -143,7 +144,7 @@ impl Merge {
         Ok(is_any)
     }
 
-    async fn now(&mut self, groups: Vec<GroupId>) -> Result<Slots, FeedError> {
+    async fn now(&mut self, groups: Vec<GroupId>) -> Result<Slots, Error> {
         let mut slots = Slots::new();
         for (group, last) in last_slots(&self.client, groups).await? {
             if let (Last::Removed(end), Some(feed)) = (last, self.feeds.get_mut(&group)) {
@@ -155,7 +156,7 @@ impl Merge {
     }
 
     /// Gives `sink` everything that was acknowledged before the call.
-    pub(super) async fn catch_up<E: From<FeedError>>(
+    pub(super) async fn catch_up<E: From<Error>>(
         &mut self,
         sink: &mut impl FnMut(Applied) -> Result<(), E>,
     ) -> Result<(), E> {
@@ -174,7 +175,7 @@ impl Merge {
         &mut self,
         limits: &Slots,
         cut: Option<&Slots>,
-    ) -> Result<Option<Applied>, FeedError> {
+    ) -> Result<Option<Applied>, Error> {
         loop {
             let behind = self.feeds.iter().find_map(|(&group, feed)| {
                 let limit = if self.retired.contains(&group) { Slot::LAST } else { *limits.get(&group)? };
@@ -196,7 +197,7 @@ impl Merge {
         mut group: GroupId,
         limit: Slot,
         cut: Option<&Slots>,
-    ) -> Result<Option<Applied>, FeedError> {
+    ) -> Result<Option<Applied>, Error> {
         if !self.load(group, limit).await? {
             return Ok(None);
         }
@@ -220,13 +221,13 @@ impl Merge {
             // A watch may have been resumed without a group whose last changes it had not seen.
             let sources = sources.iter().filter(|_| self.purpose == Purpose::Watch);
             if let Some(&silent) = others.iter().chain(sources).find(|it| self.silent.contains(it)) {
-                return Err(FeedError::Silent(silent));
+                return Err(FeedError::Silent(silent).into());
             }
         }
         Ok(self.take(group))
     }
 
-    async fn load(&mut self, group: GroupId, limit: Slot) -> Result<bool, FeedError> {
+    async fn load(&mut self, group: GroupId, limit: Slot) -> Result<bool, Error> {
         match self.feeds.get_mut(&group) {
             Some(feed) => feed.load(limit).await,
             None => Ok(false),
@@ -238,11 +239,7 @@ impl Merge {
     }
 
     /// If a group's next slot brings partitions: their old group, while that may have changes to them still to come.
-    async fn awaited_by(
-        &mut self,
-        group: GroupId,
-        cut: Option<&Slots>,
-    ) -> Result<Option<GroupId>, FeedError> {
+    async fn awaited_by(&mut self, group: GroupId, cut: Option<&Slots>) -> Result<Option<GroupId>, Error> {
         let commit = self.head(group).and_then(|applied| applied.commit.as_ref());
         let Some(Commit { id, sources, .. }) =
             commit.filter(|it| it.moves && self.purpose == Purpose::Watch).cloned()
@@ -322,7 +319,7 @@ impl Merge {
 
     /// Whether the store really had the state of the slots that were passed. It had if no group has changed since, or if all groups
     /// but one were unchanged from [`Self::forget_writes`] until the call.
-    pub(super) async fn is_real(&mut self) -> Result<bool, FeedError> {
+    pub(super) async fn is_real(&mut self) -> Result<bool, Error> {
         let mut changed = self.written.clone();
         for (group, now) in self.now(self.feeds.keys().copied().collect()).await? {
             let Some(feed) = self.feeds.get_mut(&group) else { continue };

@@ -4,12 +4,14 @@
 
 use std::collections::VecDeque;
 
+use leasehold_engine::error::{Error, ErrorKind};
 use litemap::LiteMap;
 use spec::shard::GroupId;
 use spec::{LocalTime, Slot, Span};
 
-use crate::client::{Client, ClientError, Pending};
+use crate::client::Client;
 use crate::kv::feed::{Answer, Query};
+use crate::pending::Pending;
 
 /// How many pages are asked for at once. The most is below a client's limit of requests.
 const DEPTH_MIN: usize = 2;
@@ -55,7 +57,7 @@ impl<'a> Pages<'a> {
     }
 
     /// Asks for more pages of the groups that have any, in turn.
-    pub(super) async fn ask(&mut self, now: LocalTime) -> Result<(), ClientError> {
+    pub(super) async fn ask(&mut self, now: LocalTime) -> Result<(), Error> {
         while self.asked.len() < self.depth {
             let latest = self.asked.back().map(|asked| asked.group);
             let next = self.rests.keys().find(|&&it| Some(it) > latest).or(self.rests.keys().next());
@@ -68,12 +70,11 @@ impl<'a> Pages<'a> {
                         let query = Query::Bounds { prefix, after: rest.bounds.back().map(Vec::as_slice) };
                         rest.more = more.then(|| client.read(query.encode()));
                     }
-                    // The reader goes on page by page, which earlier releases can answer.
-                    Ok(_) | Err(ClientError::Removed(_)) => {
+                    Err(error) if error.kind() != ErrorKind::Removed => return Err(error),
+                    _ => {
                         self.rests.remove(&group);
                         continue;
                     }
-                    Err(error) => return Err(error),
                 }
             }
             let last = rest.bounds.pop_front();

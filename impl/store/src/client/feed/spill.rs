@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::io::{self, BufRead, BufReader, Cursor, Read};
 
+use leasehold_engine::error::Error;
 use spec::shard::GroupId;
 
 use super::error::FeedError;
@@ -89,12 +90,12 @@ impl<S: Scratch> Spill<S> {
         key: Vec<u8>,
         edit: Edit,
         lives_ms: Option<u64>,
-    ) -> Result<(), FeedError> {
+    ) -> Result<(), Error> {
         self.buffer_bytes += size_of::<Record>() + key.len() + edit.parts().1.len();
         self.buffer.push(Record { key, group, edit, lives_ms });
         if self.buffer_bytes >= self.buffer_bytes_max {
             let run = self.take_run();
-            self.scratch.append(&run).map_err(FeedError::Scratch)?;
+            self.scratch.append(&run).map_err(of_scratch)?;
             self.ends.push(self.ends.last().unwrap_or(&0) + run.len() as u64);
         }
         Ok(())
@@ -121,7 +122,7 @@ impl<S: Scratch> Spill<S> {
     }
 
     /// Gives `emit` the resulting pairs of the groups that `count`, in key order. A key whose time is up is left out.
-    pub(super) fn merge<E: From<FeedError>>(
+    pub(super) fn merge<E: From<Error>>(
         mut self,
         counts: impl Fn(GroupId) -> bool,
         mut emit: impl FnMut(Pair) -> Result<(), E>,
@@ -134,12 +135,12 @@ impl<S: Scratch> Spill<S> {
         runs.push(Box::new(last));
         let mut heads = BinaryHeap::new();
         for (number, run) in runs.iter_mut().enumerate() {
-            heads.extend(read_head(run, number).map_err(FeedError::Scratch)?);
+            heads.extend(read_head(run, number).map_err(of_scratch)?);
         }
         let mut value = None;
         while let Some(Reverse((key, group, number))) = heads.pop() {
-            let lives_ms = apply_edit(&mut runs[number], &mut value).map_err(FeedError::Scratch)?;
-            heads.extend(read_head(&mut runs[number], number).map_err(FeedError::Scratch)?);
+            let lives_ms = apply_edit(&mut runs[number], &mut value).map_err(of_scratch)?;
+            heads.extend(read_head(&mut runs[number], number).map_err(of_scratch)?);
             if heads.peek().is_some_and(|Reverse((next, of, _))| (next, *of) == (&key, group)) {
                 continue;
             }
@@ -223,6 +224,10 @@ impl<S: Scratch> Read for Reader<'_, S> {
     }
 }
 
+fn of_scratch(error: io::Error) -> Error {
+    FeedError::Scratch(error).into()
+}
+
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeMap;
@@ -257,7 +262,7 @@ mod tests {
             let mut merged = Vec::new();
             let emit = |pair| {
                 merged.push(pair);
-                Ok::<_, FeedError>(())
+                Ok::<_, Error>(())
             };
             spill.merge(|group| group == 1, emit).unwrap();
             let held = map.into_iter().map(|(key, (value, lives_ms))| (key, value, lives_ms));

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Display, Formatter};
 use std::str::FromStr;
 
+use leasehold_engine::error::{Error, ErrorKind};
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId, Partition};
 
@@ -43,9 +44,9 @@ impl Display for Start {
 }
 
 impl FromStr for Start {
-    type Err = FeedError;
+    type Err = Error;
 
-    fn from_str(text: &str) -> Result<Self, FeedError> {
+    fn from_str(text: &str) -> Result<Self, Error> {
         let slot = |text: &str| text.trim().parse().ok().map(Slot);
         let named = |text: &str| {
             let (group, first) = text.split_once(':')?;
@@ -61,7 +62,7 @@ impl FromStr for Start {
         };
         let expected =
             "is not a list of slots such as 12,40, or of different groups with their slots such as 0:12,2:40";
-        start.ok_or_else(|| FeedError::Start(format!("{text} {expected}")))
+        start.ok_or_else(|| FeedError::Start(format!("{text} {expected}")).into())
     }
 }
 
@@ -76,7 +77,7 @@ pub(super) struct Position {
 
 impl Start {
     /// Finds out which groups the slots belong to, and checks them.
-    pub(super) async fn resolve(&self, client: &Client) -> Result<Position, FeedError> {
+    pub(super) async fn resolve(&self, client: &Client) -> Result<Position, Error> {
         let (as_of, reply) = ask(&client.in_group(DIRECTORY), &Question::Directory).await?;
         let Reply::Directory { initial_groups, groups: ever, moved, removed, version, .. } = reply else {
             return Err(ClientError::Unexpected.into());
@@ -92,7 +93,7 @@ impl Start {
                     match last {
                         Ok(Last::Chosen(slot)) => _ = slots.insert(group, slot),
                         Ok(Last::Removed(_)) => _ = removed.insert(group),
-                        Err(ClientError::NoAnswer(_)) if !owners.contains(&group) => {
+                        Err(error) if error.kind() == ErrorKind::NoAnswer && !owners.contains(&group) => {
                             silent.insert(group);
                         }
                         Err(error) => return Err(error.into()),
@@ -154,8 +155,8 @@ impl Start {
         Ok(Position { slots: slots.collect(), removed, silent })
     }
 
-    fn unfit(&self, why: &str) -> FeedError {
-        FeedError::Start(format!("{self} {why}"))
+    fn unfit(&self, why: &str) -> Error {
+        FeedError::Start(format!("{self} {why}")).into()
     }
 }
 
@@ -171,7 +172,7 @@ fn before(slot: Slot) -> Slot {
 }
 
 /// The groups that the directory added and removed in these slots.
-async fn regroups(client: &Client, first: Slot, last: Slot) -> Result<Vec<Regroup>, FeedError> {
+async fn regroups(client: &Client, first: Slot, last: Slot) -> Result<Vec<Regroup>, Error> {
     let (mut feed, mut regroups) =
         (GroupFeed::after(before(first), client, DIRECTORY, &[], false), Vec::new());
     while feed.load(last).await? {
@@ -200,19 +201,21 @@ impl Last {
 pub(super) async fn last_slots(
     client: &Client,
     groups: impl IntoIterator<Item = GroupId>,
-) -> Result<BTreeMap<GroupId, Last>, ClientError> {
+) -> Result<BTreeMap<GroupId, Last>, Error> {
     ask_last_slots(client, groups).await.into_iter().map(|(group, last)| Ok((group, last?))).collect()
 }
 
 async fn ask_last_slots(
     client: &Client,
     groups: impl IntoIterator<Item = GroupId>,
-) -> Vec<(GroupId, Result<Last, ClientError>)> {
+) -> Vec<(GroupId, Result<Last, Error>)> {
     let ask = |group| (group, client.in_group(group).read_as_of(Question::Read(Vec::new()).encode()));
     let mut slots = Vec::new();
     for (group, answer) in groups.into_iter().map(ask).collect::<Vec<_>>() {
         match answer.await {
-            Err(ClientError::Removed(last)) => slots.push((group, Ok(Last::Removed(last)))),
+            Err(error) if let Some(&ClientError::Removed(last)) = error.downcast_ref() => {
+                slots.push((group, Ok(Last::Removed(last))))
+            }
             answer => slots.push((group, answer.map(|(last, _)| Last::Chosen(last)))),
         }
     }
@@ -220,7 +223,7 @@ async fn ask_last_slots(
 }
 
 /// Asks a group's leader. Returns the reply, and the slot that it reflects.
-pub(super) async fn ask(client: &Client, question: &Question) -> Result<(Slot, Reply), ClientError> {
+pub(super) async fn ask(client: &Client, question: &Question) -> Result<(Slot, Reply), Error> {
     let (as_of, reply) = client.read_as_of(question.encode()).await?;
     Ok((as_of, Reply::decode(&reply).map_err(|_| ClientError::Unexpected)?))
 }

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use leasehold_engine::clock::to_duration;
+use leasehold_engine::error::Error;
 use spec::shard::GroupId;
 use spec::{LocalTime, Slot};
 
 use super::cut::Cutter;
-use super::error::FeedError;
 use super::merge::{Merge, Purpose};
 use super::start::Start;
 use crate::client::{Client, span};
@@ -39,8 +39,6 @@ pub struct Watcher {
 pub struct Moment {
     /// The last slot that was reported of each group.
     pub slots: BTreeMap<GroupId, Slot>,
-    /// Always true. A watch that finds no such point fails with [`FeedError::TooBusy`].
-    pub is_simultaneous: bool,
 }
 
 impl Watcher {
@@ -53,10 +51,10 @@ impl Watcher {
         prefix: &[u8],
         start: Start,
         moments: Option<Duration>,
-    ) -> Result<Self, FeedError> {
+    ) -> Result<Self, Error> {
         let (mut merge, mut cutter) =
             (Merge::begin(client, prefix, &start, Purpose::Watch).await?, Cutter::default());
-        let discard = &mut |_| Ok::<_, FeedError>(());
+        let discard = &mut |_| Ok::<_, Error>(());
         if start == Start::Now && moments.is_some() {
             cutter.reach(&mut merge, discard).await?;
         } else if start == Start::Now && merge.slots().len() > 1 {
@@ -84,8 +82,8 @@ impl Watcher {
     /// any. Call it in a loop.
     ///
     /// # Errors
-    /// The sink's, or a [`FeedError`]. The watch may be continued after any, and skips nothing.
-    pub async fn advance<E: From<FeedError>>(
+    /// The sink's, or an [`Error`]. The watch may be continued after any, and skips nothing.
+    pub async fn advance<E: From<Error>>(
         &mut self,
         sink: &mut impl FnMut(Applied) -> Result<(), E>,
     ) -> Result<Option<Moment>, E> {
@@ -96,7 +94,7 @@ impl Watcher {
             if waited >= span(every) {
                 let reached = self.cutter.reach(&mut self.merge, sink).await;
                 self.moments = Some((every, self.merge.client().now().await));
-                return reached.map(|()| Some(Moment { is_simultaneous: true, slots: self.merge.slots() }));
+                return reached.map(|()| Some(Moment { slots: self.merge.slots() }));
             }
             rest = every.saturating_sub(to_duration(waited)).min(WAIT_MAX);
         }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use leasehold_engine::error::Error;
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId};
 
@@ -14,7 +15,7 @@ use crate::kv::{Change, Prepare, Question, Reply, Usage};
 
 impl<G: Groups> Router<G> {
     /// The size and quota of each group. One without partitions is left out if it does not answer.
-    pub async fn usage(&self) -> Result<BTreeMap<GroupId, Usage>, G::Error> {
+    pub async fn usage(&self) -> Result<BTreeMap<GroupId, Usage>, Error> {
         self.learn().await?;
         let (mut usage, owners) = (BTreeMap::new(), self.read_directory(Directory::owners));
         for group in self.groups() {
@@ -28,7 +29,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// None if the group was removed.
-    pub(super) async fn report(&self, group: GroupId) -> Result<Option<Report>, G::Error> {
+    pub(super) async fn report(&self, group: GroupId) -> Result<Option<Report>, Error> {
         match self.question(group, Inquiry::Report.encode()).await? {
             REMOVED => Ok(None),
             reply => Report::of(&reply).map(Some).ok_or_else(G::unexpected),
@@ -36,7 +37,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Sets the quota in every group. Returns false, and changes nothing, if the store gets no first quota within the timeout.
-    pub async fn set_quota(&self, bytes: u64) -> Result<bool, G::Error> {
+    pub async fn set_quota(&self, bytes: u64) -> Result<bool, Error> {
         let mut waited = Duration::ZERO;
         let quota = loop {
             // The switch may be about to follow an upgrade.
@@ -60,13 +61,13 @@ impl<G: Groups> Router<G> {
     }
 
     /// The groups that have partitions now, except the directory.
-    async fn other_owners(&self) -> Result<BTreeSet<GroupId>, G::Error> {
+    async fn other_owners(&self) -> Result<BTreeSet<GroupId>, Error> {
         self.learn().await?;
         Ok(&self.read_directory(Directory::owners) - &[DIRECTORY].into())
     }
 
     /// Raises the revisions of all later changes above `at_least`.
-    pub async fn raise_revisions(&self, at_least: Slot) -> Result<(), G::Error> {
+    pub async fn raise_revisions(&self, at_least: Slot) -> Result<(), Error> {
         if at_least.0 >= AHEAD_MAX {
             return Err(G::unexpected());
         }
@@ -79,7 +80,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// With a hold, like every freeze, so that transactions cannot starve it.
-    async fn raise_group(&self, group: GroupId, above: Slot) -> Result<(), G::Error> {
+    async fn raise_group(&self, group: GroupId, above: Slot) -> Result<(), Error> {
         let hold = self.hold_all(group).await?;
         let raised = self.commit_bound(group, above).await;
         self.release(hold.map(|slot| (group, slot)).into_iter().collect()).await;
@@ -87,7 +88,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Commits a freeze with the bound that a move carries. Every release with groups applies that alike.
-    async fn commit_bound(&self, group: GroupId, above: Slot) -> Result<(), G::Error> {
+    async fn commit_bound(&self, group: GroupId, above: Slot) -> Result<(), Error> {
         let mut waited = Duration::ZERO;
         loop {
             match self.prepare(vec![(group, Prepare { above, freezes: true, ..Prepare::default() })]).await? {
@@ -101,7 +102,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Founds a group with these members. Returns its number; none if all numbers are used.
-    pub async fn found(&self, foundation: Vec<u8>) -> Result<Option<GroupId>, G::Error> {
+    pub async fn found(&self, foundation: Vec<u8>) -> Result<Option<GroupId>, Error> {
         loop {
             let group = self.read_directory(|directory| directory.groups);
             let is_founded = self.regroup(Change::Found { group, foundation: foundation.clone() }).await?;
@@ -112,7 +113,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Removes a group. Returns false, and changes nothing, if it has partitions or is getting some.
-    pub async fn remove(&self, group: GroupId) -> Result<bool, G::Error> {
+    pub async fn remove(&self, group: GroupId) -> Result<bool, Error> {
         if !self.regroup(Change::Close(group)).await? {
             return Ok(false);
         }
@@ -134,7 +135,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Asks the directory to change which groups there are. Returns whether it did.
-    async fn regroup(&self, change: Change) -> Result<bool, G::Error> {
+    async fn regroup(&self, change: Change) -> Result<bool, Error> {
         let (_, Reply::Decided(Some(is_done))) = self.propose(DIRECTORY, change.encode()).await? else {
             return Err(G::unexpected());
         };

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use leasehold_engine::error::Error;
 use spec::Slot;
 use spec::shard::{GroupId, TransactionId};
 
@@ -31,7 +32,7 @@ impl<G: Groups> Router<G> {
         &self,
         guards: &[Guard],
         steps: &[Step],
-    ) -> Result<(GroupId, Slot, Reply), G::Error> {
+    ) -> Result<(GroupId, Slot, Reply), Error> {
         let mut shares = BTreeMap::<GroupId, Share>::new();
         for (place, guard) in guards.iter().enumerate() {
             shares.entry(self.group_of(&guard.key)).or_default().guards.push((place, guard.clone()));
@@ -78,7 +79,7 @@ impl<G: Groups> Router<G> {
     pub async fn prepare(
         &self,
         parts: Vec<(GroupId, Prepare)>,
-    ) -> Result<Result<Prepared, (GroupId, Reply)>, G::Error> {
+    ) -> Result<Result<Prepared, (GroupId, Reply)>, Error> {
         let mut parts = parts.into_iter();
         let Some((coordinator, mut first)) = parts.next() else { return Err(G::unexpected()) };
         first.others = parts.as_slice().iter().map(|(group, _)| *group).collect();
@@ -117,7 +118,7 @@ impl<G: Groups> Router<G> {
         id: TransactionId,
         commit: bool,
         since: Slot,
-    ) -> Result<bool, G::Error> {
+    ) -> Result<bool, Error> {
         match self.propose(group, Change::End { id, commit, since }.encode()).await? {
             (_, Reply::Decided(Some(committed))) => Ok(committed),
             (_, REMOVED) => Ok(false),

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use leasehold_engine::error::Error;
 use spec::Slot;
 use spec::shard::{GroupId, TransactionId};
 
@@ -27,7 +28,7 @@ pub struct Frozen {
 impl<G: Groups> Router<G> {
     /// Blocks all changes until [`Self::thaw`], but keys still expire. In a group where a change has waited for a second, the freeze
     /// ends earlier.
-    pub async fn freeze(&self) -> Result<Frozen, G::Error> {
+    pub async fn freeze(&self) -> Result<Frozen, Error> {
         let mut waited = Duration::ZERO;
         loop {
             self.learn().await?;
@@ -45,7 +46,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Ends a freeze. Returns whether it held throughout in every group, so that no client changed anything.
-    pub async fn thaw(&self, frozen: &Frozen) -> Result<bool, G::Error> {
+    pub async fn thaw(&self, frozen: &Frozen) -> Result<bool, Error> {
         let mut ends = Vec::new();
         for (&group, &slot) in &frozen.slots {
             ends.push(self.end(group, TransactionId { coordinator: group, slot }, true, slot));
@@ -59,7 +60,7 @@ impl<G: Groups> Router<G> {
         groups: &BTreeSet<GroupId>,
         holds: &mut Slots,
         slots: &mut Slots,
-    ) -> Result<(), G::Error> {
+    ) -> Result<(), Error> {
         let groups: Vec<_> = groups.iter().copied().collect();
         let asked = groups.iter().map(|&group| self.hold_all(group)).collect();
         note_slots(&groups, join_all(asked).await, holds)?;
@@ -77,13 +78,13 @@ impl<G: Groups> Router<G> {
     }
 
     /// None if the group gives no hold, as before its first quota. The freeze then needs luck on a busy store.
-    pub(super) async fn hold_all(&self, group: GroupId) -> Result<Option<Slot>, G::Error> {
+    pub(super) async fn hold_all(&self, group: GroupId) -> Result<Option<Slot>, Error> {
         let (slot, reply) = self.propose(group, Hold::Prefix(Vec::new()).encode()).await?;
         Ok(matches!(reply, Reply::Prepared { .. }).then_some(slot))
     }
 
     /// Waits for a group's transactions to end, and freezes it. None if it was removed, or a writer has ended the hold.
-    async fn freeze_one(&self, group: GroupId, hold: Option<Slot>) -> Result<Option<Slot>, G::Error> {
+    async fn freeze_one(&self, group: GroupId, hold: Option<Slot>) -> Result<Option<Slot>, Error> {
         let mut waited = Duration::ZERO;
         let freeze: Change = Change::Prepare(Prepare { freezes: true, ..Prepare::default() });
         loop {

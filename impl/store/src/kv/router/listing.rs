@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use leasehold_engine::error::Error;
 use litemap::LiteMap;
 use spec::Slot;
 use spec::shard::GroupId;
@@ -55,19 +56,19 @@ impl Listing {
 #[non_exhaustive]
 pub struct Census {
     pub keys: u64,
-    /// How many of them have a lifetime; zero while a server of an earlier release leads.
+    /// How many of them have a lifetime.
     pub expiring: u64,
 }
 
 impl<G: Groups> Router<G> {
     /// How many keys there were at one moment during the call, with expired ones that are not removed yet.
-    pub async fn count(&self) -> Result<Moment<u64>, G::Error> {
+    pub async fn count(&self) -> Result<Moment<u64>, Error> {
         let readings = self.read_everywhere(&Subject::Count).await?;
         Ok(readings.map(|readings| readings.values().map(|reading| reading.keys).sum()))
     }
 
     /// About how many keys there are. It waits for no transaction, and makes no writer wait.
-    pub async fn census(&self) -> Result<Census, G::Error> {
+    pub async fn census(&self) -> Result<Census, Error> {
         self.guess().await?;
         let owners = self.owners();
         let asked: Vec<_> =
@@ -91,7 +92,7 @@ impl<G: Groups> Router<G> {
 
     /// Begins to list the keys with a prefix as of one moment during the call. Without values, only which keys there are is of that
     /// moment, and their revisions and lifetimes may be older.
-    pub async fn list(&self, prefix: &[u8], values: bool) -> Result<Moment<Listing>, G::Error> {
+    pub async fn list(&self, prefix: &[u8], values: bool) -> Result<Moment<Listing>, Error> {
         let readings = self.read_everywhere(&Subject::List { prefix: prefix.to_vec(), values }).await?;
         let cursor = |Reading { slot, stamp, .. }| Cursor {
             slot,
@@ -110,7 +111,7 @@ impl<G: Groups> Router<G> {
     pub async fn next_page(
         &self,
         listing: &mut Listing,
-    ) -> Result<Moment<Option<Vec<(Vec<u8>, Entry)>>>, G::Error> {
+    ) -> Result<Moment<Option<Vec<(Vec<u8>, Entry)>>>, Error> {
         let Listing { prefix, values, groups } = listing;
         loop {
             let mut asked = Vec::new();
@@ -150,7 +151,7 @@ impl<G: Groups> Router<G> {
         mut keep: impl FnMut(&[u8]) -> bool + Send,
         keys_max: usize,
         bytes_max: usize,
-    ) -> Result<Moment<Option<Vec<Vec<u8>>>>, G::Error> {
+    ) -> Result<Moment<Option<Vec<Vec<u8>>>>, Error> {
         for _ in 0..LISTINGS_MAX {
             let mut listing = match self.list(prefix, false).await? {
                 Ok(listing) => listing,
@@ -172,10 +173,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Reads a subject in every group that has partitions, as of one moment.
-    async fn read_everywhere(
-        &self,
-        subject: &Subject,
-    ) -> Result<Moment<BTreeMap<GroupId, Reading>>, G::Error> {
+    async fn read_everywhere(&self, subject: &Subject) -> Result<Moment<BTreeMap<GroupId, Reading>>, Error> {
         let mut waited = Duration::ZERO;
         loop {
             let (version, owners) = self.read_directory(|directory| (directory.version, directory.owners()));

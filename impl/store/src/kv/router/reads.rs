@@ -13,6 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use leasehold_engine::error::Error;
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId, TransactionId};
 use thiserror::Error;
@@ -82,7 +83,7 @@ impl<G: Groups> Router<G> {
         &self,
         steps: &[Step],
         waited: &mut Duration,
-    ) -> Result<(GroupId, Reply), G::Error> {
+    ) -> Result<(GroupId, Reply), Error> {
         if !steps.iter().all(Step::only_reads) {
             return Ok((DIRECTORY, Reply::Malformed));
         }
@@ -121,7 +122,7 @@ impl<G: Groups> Router<G> {
         &self,
         subjects: &BTreeMap<GroupId, Subject>,
         waited: &mut Duration,
-    ) -> Result<Collected, G::Error> {
+    ) -> Result<Collected, Error> {
         let mut holding = Holding::default();
         let collected = self.read_in_rounds(subjects, &mut holding, waited).await;
         self.release(holding.slots).await;
@@ -144,7 +145,7 @@ impl<G: Groups> Router<G> {
         subjects: &BTreeMap<GroupId, Subject>,
         holding: &mut Holding,
         waited: &mut Duration,
-    ) -> Result<Collected, G::Error> {
+    ) -> Result<Collected, Error> {
         let mut readings = BTreeMap::<GroupId, Reading>::new();
         // The group whose reading was asked for after all the others had come.
         let mut latest = None;

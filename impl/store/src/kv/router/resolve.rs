@@ -6,6 +6,7 @@ use std::pin::Pin;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use leasehold_engine::error::Error;
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId, TransactionId};
 
@@ -34,7 +35,7 @@ impl<G: Groups> Router<G> {
         id: TransactionId,
         since: Slot,
         waited: &mut Duration,
-    ) -> Result<(), G::Error> {
+    ) -> Result<(), Error> {
         let extra = self.groups.extra_wait().min(self.groups.timeout() / 2);
         let (mut look_at, mut latest_part, mut pause) = (*waited + FIRST_LOOK, None, PAUSE);
         loop {
@@ -65,11 +66,7 @@ impl<G: Groups> Router<G> {
 
     /// For each of these transactions, a name that changes while it advances in a group: a move is named by the slot of its latest
     /// part there. Any other has one part, and keeps its id.
-    async fn latest_parts(
-        &self,
-        group: GroupId,
-        ids: &[TransactionId],
-    ) -> Result<Vec<TransactionId>, G::Error> {
+    async fn latest_parts(&self, group: GroupId, ids: &[TransactionId]) -> Result<Vec<TransactionId>, Error> {
         let moves = match ids.iter().any(|id| id.coordinator == DIRECTORY) {
             true => self.prepared_moves(group).await?.unwrap_or_default(),
             false => Vec::new(),
@@ -81,11 +78,11 @@ impl<G: Groups> Router<G> {
             .collect())
     }
 
-    /// The answer to [`Inquiry::Moves`]; none from an earlier release, or a removed group.
+    /// The answer to [`Inquiry::Moves`]; none from a removed group.
     pub(super) async fn prepared_moves(
         &self,
         group: GroupId,
-    ) -> Result<Option<Vec<(TransactionId, Slot)>>, G::Error> {
+    ) -> Result<Option<Vec<(TransactionId, Slot)>>, Error> {
         let Reply::Found(found) = self.question(group, Inquiry::Moves.encode()).await? else {
             return Ok(None);
         };
@@ -93,7 +90,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// If a transaction has locked one of these keys, and another group has to decide it: that group.
-    pub async fn awaited_group(&self, keys: Vec<Vec<u8>>) -> Result<Option<GroupId>, G::Error> {
+    pub async fn awaited_group(&self, keys: Vec<Vec<u8>>) -> Result<Option<GroupId>, Error> {
         let mut looks = BTreeMap::<GroupId, Vec<Step>>::new();
         for key in keys {
             looks.entry(self.group_of(&key)).or_default().push(Step::new(key, Action::Look));
@@ -109,7 +106,7 @@ impl<G: Groups> Router<G> {
 
     /// Ends abandoned transactions that a group prepared or coordinated. `known` holds those found by the previous call, which
     /// should be long ago. A group that does not answer holds up only its own transactions, and the call may be cancelled.
-    pub async fn tend(&self, group: GroupId, known: &mut BTreeSet<TransactionId>) -> Result<(), G::Error> {
+    pub async fn tend(&self, group: GroupId, known: &mut BTreeSet<TransactionId>) -> Result<(), Error> {
         let (prepared, committed) = self.unfinished(group).await?;
         let own = |slot| TransactionId { coordinator: group, slot };
         let ids: Vec<_> = prepared.iter().map(|&(id, _)| id).collect();
@@ -120,7 +117,7 @@ impl<G: Groups> Router<G> {
         let awaited: Awaited = committed.map(|(slot, others)| (slot, others.into_iter().collect())).collect();
         let others: BTreeSet<_> = awaited.values().flatten().copied().collect();
         let awaited = Mutex::new(awaited);
-        let mut tasks = Vec::<Task<'_, G::Error>>::new();
+        let mut tasks = Vec::<Task<'_, Error>>::new();
         for ((id, since), _) in prepared.into_iter().zip(parts).filter(|(_, part)| earlier.contains(part)) {
             tasks.push(Box::pin(self.resolve(group, id, since)));
         }
@@ -136,7 +133,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Aborts a transaction unless it is decided, and ends it in a group.
-    async fn resolve(&self, group: GroupId, id: TransactionId, since: Slot) -> Result<(), G::Error> {
+    async fn resolve(&self, group: GroupId, id: TransactionId, since: Slot) -> Result<(), Error> {
         if !self.groups().contains(&id.coordinator) {
             self.learn().await?; // It may be a new group, which has committed.
         }
@@ -154,7 +151,7 @@ impl<G: Groups> Router<G> {
         coordinator: GroupId,
         other: GroupId,
         awaited: &Mutex<Awaited>,
-    ) -> Result<(), G::Error> {
+    ) -> Result<(), Error> {
         let prepared: BTreeSet<_> = self.unfinished(other).await?.0.into_iter().map(|(id, _)| id).collect();
         let mut over = Vec::new();
         for (&slot, others) in awaited.lock().unwrap_or_else(PoisonError::into_inner).iter_mut() {
@@ -171,7 +168,7 @@ impl<G: Groups> Router<G> {
         Ok(())
     }
 
-    pub(super) async fn unfinished(&self, group: GroupId) -> Result<Unfinished, G::Error> {
+    pub(super) async fn unfinished(&self, group: GroupId) -> Result<Unfinished, Error> {
         match self.question(group, Question::Unfinished.encode()).await? {
             Reply::Unfinished { prepared, committed } => Ok((prepared, committed)),
             REMOVED => Ok(Unfinished::default()),

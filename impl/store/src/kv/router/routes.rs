@@ -3,6 +3,7 @@
 
 use std::sync::PoisonError;
 
+use leasehold_engine::error::Error;
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId};
 
@@ -53,19 +54,19 @@ impl<G> Router<G> {
 
 impl<G: Groups> Router<G> {
     /// Refreshes the directory by a linearizable read. Returns whether it changed.
-    pub async fn learn(&self) -> Result<bool, G::Error> {
+    pub async fn learn(&self) -> Result<bool, Error> {
         self.adopt(self.question(DIRECTORY, Question::Directory.encode()).await?).ok_or_else(G::unexpected)
     }
 
     /// Refreshes the directory from any replica. Returns whether it changed.
-    pub async fn guess(&self) -> Result<bool, G::Error> {
+    pub async fn guess(&self) -> Result<bool, Error> {
         let reply = decode::<G>(self.groups.read_any(DIRECTORY, Question::Directory.encode()).await)?;
         self.adopt(reply).ok_or_else(G::unexpected)
     }
 
     /// Asks a group that has refused a key where its partitions have gone. The replicas of the directory that are left may never have
     /// learnt the last move. Returns whether a route changed.
-    pub(super) async fn follow(&self, group: GroupId) -> Result<bool, G::Error> {
+    pub(super) async fn follow(&self, group: GroupId) -> Result<bool, Error> {
         let version = self.read_directory(|directory| directory.version);
         match self.prepared_moves(group).await?.filter(|_| group != DIRECTORY) {
             None => return self.learn().await,
@@ -89,12 +90,12 @@ impl<G: Groups> Router<G> {
     }
 
     /// What one group knows: exactly which partitions it has, and where it has sent others.
-    pub(super) async fn directory_of(&self, group: GroupId) -> Result<Option<Directory>, G::Error> {
+    pub(super) async fn directory_of(&self, group: GroupId) -> Result<Option<Directory>, Error> {
         Ok(Directory::of(self.question(group, Question::Directory.encode()).await?))
     }
 
     /// Gets a later directory than the one of `version`, which was found wrong. Returns false if there is none yet.
-    pub(super) async fn supersede(&self, version: Slot) -> Result<bool, G::Error> {
+    pub(super) async fn supersede(&self, version: Slot) -> Result<bool, Error> {
         Ok(self.guess().await? || self.read_directory(|it| it.version) > version || self.learn().await?)
     }
 }

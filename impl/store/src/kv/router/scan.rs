@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use leasehold_engine::error::Error;
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId};
 
@@ -24,7 +25,7 @@ pub(crate) type Page = (Vec<(Vec<u8>, Entry)>, bool, u64);
 
 impl<G: Groups> Router<G> {
     /// A page of keys from all groups. Each key is read at some point during the call.
-    pub async fn scan(&self, mut scan: Scan) -> Result<Page, G::Error> {
+    pub async fn scan(&self, mut scan: Scan) -> Result<Page, Error> {
         loop {
             let (mut entries, more, total) = self.scan_once(&scan).await?;
             let last = entries.last().map(|(key, _)| key.clone());
@@ -37,7 +38,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// The slot of each group's latest move, if these groups have all partitions between them.
-    async fn versions_if_whole(&self, groups: &BTreeSet<GroupId>) -> Result<Option<Vec<Slot>>, G::Error> {
+    async fn versions_if_whole(&self, groups: &BTreeSet<GroupId>) -> Result<Option<Vec<Slot>>, Error> {
         let (mut versions, all) = (Vec::new(), self.read_directory(|it| partitions(it.initial_groups)));
         let mut missing: Vec<_> = (0..all).collect();
         let asked = groups.iter().map(|&group| self.directory_of(group)).collect();
@@ -50,7 +51,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Like [`Self::scan`], with the expired keys at which groups have ended their pages.
-    async fn scan_once(&self, scan: &Scan) -> Result<Page, G::Error> {
+    async fn scan_once(&self, scan: &Scan) -> Result<Page, Error> {
         let mut waited = Duration::ZERO;
         let question = || {
             let Scan { prefix, after, max, values } = scan.clone();

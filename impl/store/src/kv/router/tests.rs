@@ -17,17 +17,21 @@ mod move_tests;
 mod progress_tests;
 mod read_tests;
 
+fn fault(message: &str) -> Error {
+    Error::new(ErrorKind::Other, message)
+}
+
 /// Sees each request, with its group and whether it is an update, before the group does. It may refuse it.
-type Meddler = Arc<dyn Fn(GroupId, bool) -> Result<(), &'static str> + Send + Sync>;
+type Meddler = Arc<dyn Fn(GroupId, bool) -> Result<(), Error> + Send + Sync>;
 
 /// Each group's store and last slot. After every update its replicated state is replaced by that of its snapshot.
 #[derive(Clone)]
 struct Stores(Arc<Mutex<Vec<(Store, Slot)>>>, u16, Option<Meddler>);
 
 impl Stores {
-    fn admit(&self, group: GroupId, is_update: bool, bytes: usize) -> Result<(), &'static str> {
+    fn admit(&self, group: GroupId, is_update: bool, bytes: usize) -> Result<(), Error> {
         if bytes > REQUEST_BYTES_MAX {
-            return Err("too long");
+            return Err(fault("too long"));
         }
         self.2.as_ref().map_or(Ok(()), |meddle| meddle(group, is_update))
     }
@@ -36,7 +40,7 @@ impl Stores {
 /// Another client of the same stores, whose requests `meddle` sees first.
 fn meddled(
     router: &Router<Stores>,
-    meddle: impl Fn(GroupId, bool) -> Result<(), &'static str> + Send + Sync + 'static,
+    meddle: impl Fn(GroupId, bool) -> Result<(), Error> + Send + Sync + 'static,
 ) -> Router<Stores> {
     let Stores(stores, initial_groups, _) = router.reach().clone();
     Router::new(Stores(stores, initial_groups, Some(Arc::new(meddle))), initial_groups)
@@ -47,9 +51,7 @@ fn with_store<T>(router: &Router<Stores>, group: GroupId, act: impl FnOnce(&mut 
 }
 
 impl Groups for Stores {
-    type Error = &'static str;
-
-    fn propose(&self, group: GroupId, change: Vec<u8>) -> Pending<(Slot, Vec<u8>), Self::Error> {
+    fn propose(&self, group: GroupId, change: Vec<u8>) -> Pending<(Slot, Vec<u8>)> {
         if let Err(error) =
             self.admit(group, true, change.len().saturating_sub(allowance::of_update(&change)))
         {
@@ -65,7 +67,7 @@ impl Groups for Stores {
         Pending::begin(async { Ok(applied) })
     }
 
-    fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>, Self::Error> {
+    fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>> {
         let admitted =
             self.admit(group, false, question.len().saturating_sub(allowance::of_query(&question)));
         let answer = admitted.map(|()| self.0.lock().unwrap()[usize::from(group)].0.query(&question));
@@ -78,16 +80,12 @@ impl Groups for Stores {
         5 * TIMEOUT
     }
 
-    fn late(&self) -> Self::Error {
-        "late"
+    fn late(&self) -> Error {
+        fault("late")
     }
 
-    fn unexpected() -> Self::Error {
-        "unexpected"
-    }
-
-    fn is_removed(_: &Self::Error) -> bool {
-        false
+    fn unexpected() -> Error {
+        fault("unexpected")
     }
 }
 
@@ -129,7 +127,7 @@ fn raised_revisions_are_higher_in_every_group_and_serve_as_conditions() {
         let only_if = |revision| run(&router, set(&key, "x").only_if(Condition::UnchangedSince(revision))).1;
         assert_eq!((only_if(Slot(500)), only_if(revision)), (Outcome::Unmet, Outcome::Done));
     }
-    assert_eq!(now(router.raise_revisions(Slot(u64::MAX))), Err("unexpected"));
+    assert_eq!(now(router.raise_revisions(Slot(u64::MAX))), Err(fault("unexpected")));
 }
 
 #[test]
@@ -303,9 +301,9 @@ fn a_coordinator_that_fails_keeps_no_other_transaction_from_being_ended() {
         let part = Prepare { steps: vec![set(&key.unwrap(), "v")], ..Prepare::default() };
         assert!(now(router.prepare(vec![(coordinator, Prepare::default()), (2, part)])).unwrap().is_ok());
     }
-    let resolver = meddled(&router, |group, _| if group == 0 { Err("down") } else { Ok(()) });
+    let resolver = meddled(&router, |group, _| if group == 0 { Err(fault("down")) } else { Ok(()) });
     let mut known = BTreeSet::new();
-    assert_eq!([(); 2].map(|()| now(resolver.tend(2, &mut known))), [Ok(()), Err("down")]);
+    assert_eq!([(); 2].map(|()| now(resolver.tend(2, &mut known))), [Ok(()), Err(fault("down"))]);
     let (prepared, _) = now(router.unfinished(2)).unwrap();
     assert_eq!(prepared.iter().map(|(id, _)| id.coordinator).collect::<Vec<_>>(), [0]);
 }

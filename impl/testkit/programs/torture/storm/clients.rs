@@ -1,14 +1,15 @@
 //! Clients that record every call.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use leasehold::client::{Client, ClientError, Destination, StoreClient};
+use leasehold::client::{Client, Destination, StoreClient};
 use leasehold::kv::{Action, Outcome, Step};
-use leasehold::rng::Rng;
+use leasehold::{Error, ErrorKind};
+use leasehold_engine::rng::Rng;
+use leasehold_store::client;
 
 use super::history::{Act, Call};
 
@@ -63,7 +64,7 @@ impl<'a> Clients<'a> {
     }
 
     /// Runs one client until the storm ends.
-    pub(super) fn run(&self, client: usize) -> Result<Histories, ClientError> {
+    pub(super) fn run(&self, client: usize) -> Result<Histories, Error> {
         let mut rng = Rng::seeded(self.seed ^ (client as u64) << 32);
         let connection = Client::connect(self.destination)?;
         let store = connection.with_timeout(TIMEOUTS[client % 2]).store();
@@ -89,9 +90,9 @@ impl<'a> Clients<'a> {
                     seen = told.filter(|_| matches!(act, Act::Get | Act::Add(_))).unwrap_or(seen);
                     Some((self.begun.elapsed(), told))
                 }
-                Err(ClientError::OutcomeUnknown(_) | ClientError::SessionLost) => None,
+                Err(error) if error.kind() == ErrorKind::OutcomeUnknown => None,
                 // This error promises that nothing changed. If that is false, the history is inconsistent without the call.
-                Err(ClientError::NoAnswer(_)) => {
+                Err(error) if error.kind() == ErrorKind::NoAnswer => {
                     self.void.fetch_add(1, Ordering::Relaxed);
                     continue;
                 }
@@ -101,7 +102,9 @@ impl<'a> Clients<'a> {
             sleep(Duration::from_millis(rng.below(PAUSE_MS_MAX)));
         }
         match call(&connection.with_timeout(super::REST).store(), 0, Act::Get) {
-            Err(ClientError::NoAnswer(_)) => _ = self.lost.fetch_add(1, Ordering::Relaxed),
+            Err(error) if error.kind() == ErrorKind::NoAnswer => {
+                _ = self.lost.fetch_add(1, Ordering::Relaxed)
+            }
             other => _ = other?,
         }
         Ok(histories)
@@ -113,7 +116,7 @@ impl<'a> Clients<'a> {
         destination: &Destination,
         client: usize,
         histories: &mut Histories,
-    ) -> Result<(), ClientError> {
+    ) -> Result<(), Error> {
         let store = Client::connect(destination)?.store();
         let mut all: Vec<_> = histories.iter_mut().collect();
         for some in all.chunks_mut(READS_AT_ONCE) {
@@ -129,7 +132,7 @@ impl<'a> Clients<'a> {
     }
 }
 
-fn call(store: &StoreClient, key: u64, act: Act) -> Result<Option<i64>, ClientError> {
+fn call(store: &StoreClient, key: u64, act: Act) -> Result<Option<i64>, Error> {
     let key = name(key);
     match act {
         Act::Get => number(store.get(key).wait()?),
@@ -141,7 +144,7 @@ fn call(store: &StoreClient, key: u64, act: Act) -> Result<Option<i64>, ClientEr
         }
         Act::Add(by) => match store.steps(vec![Step::new(key, Action::Add(by))]).wait()?.1[..] {
             [Outcome::Number(sum)] => Ok(Some(sum)),
-            _ => Err(ClientError::Unexpected),
+            _ => Err(client::unexpected()),
         },
     }
 }
@@ -155,8 +158,8 @@ pub(super) fn key_of(name: &str) -> Option<u64> {
     name.strip_prefix("storm-")?.parse().ok()
 }
 
-fn number(value: Option<Vec<u8>>) -> Result<Option<i64>, ClientError> {
+fn number(value: Option<Vec<u8>>) -> Result<Option<i64>, Error> {
     let number = |value: Vec<u8>| String::from_utf8(value).ok()?.parse().ok();
-    let damaged = || io::Error::new(io::ErrorKind::InvalidData, "a key holds what nobody wrote");
-    value.map(|value| number(value).ok_or_else(damaged)).transpose().map_err(ClientError::Io)
+    let damaged = || Error::new(ErrorKind::DamagedData, "a key holds what nobody wrote");
+    value.map(|value| number(value).ok_or_else(damaged)).transpose()
 }

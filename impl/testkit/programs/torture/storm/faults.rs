@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use leasehold::client::Client;
-use leasehold::rng::Rng;
 use leasehold::spec::ServerId;
+use leasehold_engine::rng::Rng;
 use rustix::process::Signal;
 
 use super::LOOK_EVERY;

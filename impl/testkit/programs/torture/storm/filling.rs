@@ -3,7 +3,7 @@
 use std::error::Error;
 use std::ops::Range;
 
-use leasehold::client::{Client, ClientError, Destination};
+use leasehold::client::{Client, Destination};
 use leasehold::kv::{Action, Lifetime, Outcome, Step};
 
 use crate::FIRST_ANSWER_TIMEOUT;
@@ -26,7 +26,7 @@ fn batches(keys: u32) -> impl Iterator<Item = Range<u32>> {
     (0..keys.div_ceil(BATCH)).map(move |batch| batch * BATCH..keys.min((batch + 1) * BATCH))
 }
 
-pub(super) fn fill(destination: &Destination, keys: u32) -> Result<(), ClientError> {
+pub(super) fn fill(destination: &Destination, keys: u32) -> Result<(), leasehold::Error> {
     let store = Client::connect(destination)?.with_timeout(FIRST_ANSWER_TIMEOUT).store();
     let put = |number| {
         Step::new(key(number), Action::Put { value: value(number).into(), lifetime: Lifetime::Endless })

@@ -11,10 +11,11 @@ use std::sync::{Mutex, MutexGuard};
 use std::thread::sleep;
 use std::time::Duration;
 
-use leasehold::client::{Client, ClientError, Destination, StoreClient};
+use leasehold::ErrorKind;
+use leasehold::client::{Client, Destination, StoreClient};
 use leasehold::kv::{Action, Change, Condition, Guard, Outcome, Reply, Step};
-use leasehold::rng::Rng;
 use leasehold::spec::shard::{GroupId, Move, Partition};
+use leasehold_engine::rng::Rng;
 
 use super::clients::Clients;
 
@@ -123,10 +124,8 @@ impl Money {
             };
             match ended {
                 Ok(is_done) => _ = done.fetch_add(is_done.into(), Ordering::Relaxed),
-                Err(error) => match error.downcast_ref() {
-                    Some(
-                        ClientError::OutcomeUnknown(_) | ClientError::SessionLost | ClientError::NoAnswer(_),
-                    ) => {}
+                Err(error) => match error.downcast_ref().map(leasehold::Error::kind) {
+                    Some(ErrorKind::OutcomeUnknown | ErrorKind::NoAnswer) => {}
                     _ => return Err(error.to_string()),
                 },
             }
@@ -214,7 +213,7 @@ fn counter(payer: usize) -> String {
 }
 
 /// Moves some partitions from one group to another. Returns whether any moved.
-fn rearrange(store: &StoreClient, rng: &mut Rng) -> Result<bool, ClientError> {
+fn rearrange(store: &StoreClient, rng: &mut Rng) -> Result<bool, leasehold::Error> {
     let owners = store.partitions().wait()?;
     let groups: Vec<GroupId> = store.shards().map(|(group, _)| group).collect();
     let [from, to] = [(); 2].map(|()| groups[usize::try_from(rng.below(groups.len() as u64)).unwrap_or(0)]);

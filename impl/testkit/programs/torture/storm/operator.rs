@@ -7,9 +7,10 @@ use std::process::Stdio;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use leasehold::client::{Client, ClientError, StoreClient};
-use leasehold::rng::Rng;
+use leasehold::ErrorKind;
+use leasehold::client::{Client, StoreClient};
 use leasehold::spec::shard::{DIRECTORY, GroupId};
+use leasehold_engine::rng::Rng;
 
 use super::clients::Clients;
 use super::program::{Ended, Program};
@@ -111,11 +112,11 @@ impl Operator<'_> {
     }
 
     /// The groups, once the directory answers; none if the storm ends first.
-    fn groups(&self, store: &StoreClient) -> Result<Option<BTreeSet<GroupId>>, ClientError> {
+    fn groups(&self, store: &StoreClient) -> Result<Option<BTreeSet<GroupId>>, leasehold::Error> {
         while self.clients.rest(Duration::ZERO) {
             match store.partitions().wait() {
                 Ok(_) => return Ok(Some(store.shards().map(|(group, _)| group).collect())),
-                Err(ClientError::NoAnswer(_)) => {}
+                Err(error) if error.kind() == ErrorKind::NoAnswer => {}
                 Err(error) => return Err(error),
             }
         }

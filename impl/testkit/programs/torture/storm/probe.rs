@@ -19,7 +19,7 @@ const KEY: &str = "probe";
 
 /// Writes a long value, and reads it from the server's own state. The thread says whether that worked within [`PROBE_MAX`].
 pub(super) fn begin(servers: &Servers, server: u8, mark: u64) -> std::io::Result<JoinHandle<bool>> {
-    let store = Client::connect(&servers.destination)?.store();
+    let store = Client::connect(&servers.destination).map_err(std::io::Error::other)?.store();
     let address = servers.destination.servers[usize::from(servers.id(server))].ip();
     let (key, value) = (format!("{KEY}-{server}"), format!("{mark:020}").repeat(VALUE_BYTES / 20));
     Ok(thread::spawn(move || {

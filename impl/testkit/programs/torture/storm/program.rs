@@ -7,7 +7,7 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use leasehold::exit::Exit;
+use leasehold_node::exit::Exit;
 
 use super::LOOK_EVERY;
 

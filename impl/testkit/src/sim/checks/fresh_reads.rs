@@ -5,8 +5,8 @@
 //! must be as fresh, and must not be of a copy that is half restored or known to be wrong.
 
 use leasehold_engine::clock::Clock;
+use leasehold_engine::freshness::Era;
 use leasehold_engine::host::{Done, NodeError};
-use leasehold_engine::internal::Era;
 use leasehold_engine::rng::Rng;
 use leasehold_node::node::GROUP;
 use spec::LocalTime;

@@ -4,14 +4,12 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use leasehold_engine::internal;
 use leasehold_engine::trace::Verifier;
 use spec::internal::input_kinds::InputKind;
 
 use crate::sim::hardware::machine::Machine;
 
 thread_local! {
-    // `Findings` is released, and can get no field for them.
     static INPUT_KINDS: RefCell<BTreeSet<InputKind>> = const { RefCell::new(BTreeSet::new()) };
 }
 
@@ -30,8 +28,8 @@ pub fn check(servers: &mut [Machine], may_overlap: &dyn Fn(Range<i64>) -> bool) 
             verifier.read(&name, &file).map_err(|error| format!("{name}: {error}"))?;
         }
     }
-    INPUT_KINDS.with_borrow_mut(|kinds| kinds.extend(internal::input_kinds(&verifier)));
-    match internal::verdict(verifier, may_overlap).violations.first() {
+    INPUT_KINDS.with_borrow_mut(|kinds| kinds.extend(verifier.input_kinds.iter().copied()));
+    match verifier.end_excusing(may_overlap).violations.first() {
         Some(violation) => Err(format!("the replay of what the servers wrote down: {violation}")),
         None => Ok(()),
     }

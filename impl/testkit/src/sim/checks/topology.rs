@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use leasehold_engine::handlers::Replica;
 use leasehold_engine::members::{Foundation, name};
-use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::state_machine::{Extension, StateMachine};
 use leasehold_store::kv::{Question, Reply, Store};
 use spec::shard::{DIRECTORY, GroupId, Partition};
 use spec::{Epoch, Membership, ServerId, ServerSet, Slot};
@@ -77,7 +77,7 @@ impl Topology {
             return;
         }
         let before = (self.groups.len(), self.closed.len());
-        for (group, foundation) in (self.initial_groups..groups).zip(store.founded()) {
+        for (group, foundation) in (self.initial_groups..groups).zip(store.founded_groups()) {
             // Who of them votes is seen when the first of them starts the group.
             let founders = || Foundation::decode(foundation).map_or(ServerSet::EMPTY, |it| it.members());
             self.groups.entry(group).or_insert_with(|| (Slot::NONE, Membership::of(founders())));

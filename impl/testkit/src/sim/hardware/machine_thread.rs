@@ -4,8 +4,7 @@ use std::cell::RefCell;
 use std::ops::Range;
 
 use leasehold_engine::clock::millis;
-use leasehold_engine::internal::{self, Loan, Work};
-use leasehold_engine::server::{Server, Stopped};
+use leasehold_engine::server::{Loan, Server, Stopped, Work};
 use leasehold_engine::state_machine::StateMachine;
 use spec::Span;
 
@@ -48,18 +47,18 @@ impl MachineThread {
         let show = || hardware.borrow_mut().shared.state = state();
         if let Some((loan, _)) = self.0.take_if(|(_, time)| time.end <= now) {
             show();
-            internal::take_back(server, loan)?;
-            internal::end_step(server)?;
+            server.take_back(loan)?;
+            server.end_step()?;
         }
-        internal::wait(server, None)?;
-        internal::begin_step(server)?;
+        server.wait(None)?;
+        server.begin_step()?;
         while self.0.is_none()
-            && let Some(mut loan) = internal::lend(server)
+            && let Some(mut loan) = server.lend()
         {
             match cost.in_background(|| loan.run(&|| cost.unpaid() >= SLICE)) {
                 ((), Span::ZERO) => {
                     show();
-                    internal::take_back(server, loan)?;
+                    server.take_back(loan)?;
                 }
                 ((), took) => {
                     let mut hardware = hardware.borrow_mut();
@@ -71,6 +70,6 @@ impl MachineThread {
                 }
             }
         }
-        internal::end_step(server)
+        server.end_step()
     }
 }

@@ -156,7 +156,7 @@ impl Player {
 
     /// A server does this before it applies or answers anything.
     fn note_time(&mut self) -> Result<(), Symptom> {
-        self.instance.write("note_time", |machine| machine.note_time(self.now))
+        self.instance.write("note_time", |machine| _ = machine.note_time(self.now))
     }
 
     fn take_plain(&mut self, step: &Step) -> Result<Option<Vec<u8>>, Symptom> {

@@ -15,8 +15,7 @@ use leasehold_engine::clock::millis;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::server::{SnapshotPolicy, Stopped};
 use leasehold_engine::state_machine::StateMachine;
-use leasehold_node::merged::internal::initial_states;
-use leasehold_node::merged::{Execution, Groups, Layer};
+use leasehold_node::merged::{Execution, Groups, Layer, initial_states};
 use leasehold_node::node::GROUP;
 use spec::{ServerId, Span};
 

@@ -44,7 +44,7 @@ impl<A: Application> Requests<A> {
         }
     }
 
-    /// No client is of an earlier release.
+    /// No client uses a plain socket.
     pub fn pace_all_clients(&mut self) {
         self.clients.iter_mut().for_each(|client| client.is_plain = false);
     }

@@ -3,8 +3,6 @@
 use std::sync::Arc;
 
 use leasehold_engine::clock::millis;
-use leasehold_engine::internal;
-use leasehold_node::merged;
 use leasehold_node::node::GROUP;
 use spec::Span;
 
@@ -26,7 +24,7 @@ impl World {
         shared.state = state_of(&*self.workload, index);
         if let Some(layer) = self.workload.layer(index) {
             shared.freshness = Arc::default();
-            merged::internal::share_freshness(layer, Arc::clone(&shared.freshness));
+            layer.share_freshness(Some(Arc::clone(&shared.freshness)));
         }
     }
 
@@ -34,9 +32,9 @@ impl World {
     pub(super) fn ask_for_fresh_state(&mut self, index: usize) {
         let Some(done) = self.fresh_reads.question(index) else { return };
         match (self.workload.layer(index), &mut self.servers[index].process) {
-            (Some(layer), _) => merged::internal::await_fresh(layer, done),
+            (Some(layer), _) => layer.await_fresh(done),
             (None, process) => {
-                process.iter_mut().zip([done]).for_each(|(it, done)| internal::await_fresh(it, GROUP, done));
+                process.iter_mut().zip([done]).for_each(|(it, done)| it.await_fresh(GROUP, done));
             }
         }
     }

@@ -4,8 +4,8 @@ use std::assert_matches;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
 
-use leasehold::server::Stopped;
 use leasehold::{backup, merged};
+use leasehold_engine::server::Stopped;
 
 use super::trust::{EMPTY, RARELY};
 use super::{Counter, Counters};
@@ -57,7 +57,7 @@ fn two_copies_in_a_dispute_answer_nothing_and_keep_their_logs_until_the_third_de
         let right = format!("{} by 0", all.updates()).into_bytes();
         let [of_right, of_wrong] = reads.map(|it| it.wait().ok());
         assert!(of_wrong.is_none_or(|it| it == right) && of_right == Some(right));
-        assert_matches!(all.await_end(1), Stopped::Diverged(_));
+        assert_matches!(all.await_end(1).downcast_ref(), Some(Stopped::Diverged(_)));
         all.assert_like_the_first(2);
     }
 }
@@ -135,7 +135,7 @@ fn a_dead_server_is_replaced_in_a_dispute_and_the_new_one_decides() {
         all.cluster.tell_client_of(&[0, 1, 2, 3].map(|id| all.cluster.address(id)));
         all.begin_dispute();
         all.cluster.assert_says("members replace 2 3", 0, &[]);
-        assert_matches!(all.await_end(1), Stopped::Diverged(_));
+        assert_matches!(all.await_end(1).downcast_ref(), Some(Stopped::Diverged(_)));
         all.assert_reads_right(0);
     }
 }

@@ -4,10 +4,12 @@ use std::pin::pin;
 use std::sync::atomic::Ordering::SeqCst;
 use std::task::{Context, Poll, Waker};
 
-use leasehold::node::{Node, NodeError};
+use leasehold::Error;
+use leasehold::node::Node;
 use leasehold::spec::{LocalTime, Slot};
 use leasehold::state_machine::StateMachine;
 use leasehold::status::Standing;
+use leasehold_engine::host::NodeError;
 
 use super::Counters;
 use crate::support::{Cluster, wait_for, wait_until};
@@ -27,7 +29,7 @@ impl Counters {
         })
     }
 
-    fn read_fresh(&self, id: u8) -> Result<u64, NodeError> {
+    fn read_fresh(&self, id: u8) -> Result<u64, Error> {
         self.nodes[&id].read_fresh(|| self.knobs[&id].shared.load(SeqCst)).wait()
     }
 }
@@ -79,7 +81,7 @@ fn a_fresh_read_at_any_server_sees_every_acknowledged_update_also_behind_several
         let all = Counters::steady(groups);
         for count in 4..40 {
             all.add((count % 3).try_into().unwrap(), 1);
-            assert_eq!([0, 1, 2].map(|id| all.read_fresh(id)), [Ok(count); 3], "{groups} groups");
+            assert_eq!([0, 1, 2].map(|id| all.read_fresh(id).unwrap()), [count; 3], "{groups} groups");
         }
     }
 }
@@ -93,7 +95,7 @@ fn a_fresh_read_under_a_lease_is_ready_at_once_and_is_discarded_if_the_node_stop
     wait_until("it needs no step of the server", || {
         poll_once(handle.read_fresh(|| shared.shared.load(SeqCst))) == Poll::Ready(Ok(2))
     });
-    assert_eq!(handle.read_fresh(|| all.stop(0).unwrap()).wait(), Err(NodeError::Stopped));
+    assert_eq!(handle.read_fresh(|| all.stop(0).unwrap()).wait(), Err(NodeError::Stopped.into()));
 }
 
 #[needs::long]
@@ -101,7 +103,7 @@ fn a_fresh_read_under_a_lease_is_ready_at_once_and_is_discarded_if_the_node_stop
 fn a_fresh_read_fails_at_a_server_without_a_copy() {
     let all = Counters::of(1, 1, None);
     all.add(1, 1);
-    assert_eq!([0, 1].map(|id| all.read_fresh(id)), [Ok(1), Err(NodeError::Removed)]);
+    assert_eq!([0, 1].map(|id| all.read_fresh(id)), [Ok(1), Err(NodeError::Removed.into())]);
 }
 
 /// Answers with its server's id.
@@ -129,8 +131,9 @@ impl StateMachine for Timed {
         self.0.query(query)
     }
 
-    fn note_time(&mut self, now: LocalTime) {
+    fn note_time(&mut self, now: LocalTime) -> bool {
         self.0.note_time(now);
+        true
     }
 }
 

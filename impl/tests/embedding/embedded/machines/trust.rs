@@ -4,12 +4,14 @@ use std::assert_matches;
 use std::fs;
 use std::sync::atomic::Ordering::SeqCst;
 
+use leasehold::backup;
 use leasehold::data::{self, Recover};
-use leasehold::node::{Node, NodeError};
-use leasehold::server::Stopped;
+use leasehold::node::Node;
 use leasehold::spec::{ServerId, Slot};
 use leasehold::status::Standing;
-use leasehold::{Reason, backup};
+use leasehold_engine::host::NodeError;
+use leasehold_engine::reason::Reason;
+use leasehold_engine::server::Stopped;
 
 use super::{Counters, State};
 use crate::support::{Cluster, wait_for, wait_until};
@@ -41,7 +43,7 @@ impl Counters {
         data::recover(&self.cluster.config(id), Recover { at_least: 1, force: true }).unwrap();
     }
 
-    pub(super) fn await_end(&mut self, id: u8) -> Stopped {
+    pub(super) fn await_end(&mut self, id: u8) -> leasehold::Error {
         wait_until("it stops", || self.nodes[&id].is_finished());
         self.stop(id).unwrap_err()
     }
@@ -88,7 +90,7 @@ fn a_new_server_refuses_every_database_that_is_not_empty_and_leaves_it_untouched
         for found in [[3, 666], [3, 666], [4, 777]] {
             *all.knobs[&2].disk.lock().unwrap() = Some(found);
             all.start(2);
-            assert_eq!(all.await_end(2).reason(), Some(Reason::MachineNotEmpty));
+            assert_eq!(all.await_end(2).downcast_ref::<Reason>().cloned(), Some(Reason::MachineNotEmpty));
             assert_eq!(*all.knobs[&2].disk.lock().unwrap(), Some(found));
         }
         *all.knobs[&2].disk.lock().unwrap() = EMPTY;
@@ -106,7 +108,10 @@ fn a_leftover_database_is_refused_for_good_if_it_is_ahead_and_else_replaced() {
         *all.knobs[&2].disk.lock().unwrap() = Some([40, 1_000_000]);
         for _ in 0..2 {
             all.start(2);
-            assert_eq!(all.await_end(2).reason(), Some(Reason::MachineAhead(Slot(40))));
+            assert_eq!(
+                all.await_end(2).downcast_ref::<Reason>().cloned(),
+                Some(Reason::MachineAhead(Slot(40)))
+            );
             all.add(0, 50);
             all.recover(2);
         }
@@ -129,7 +134,10 @@ fn a_database_that_is_ahead_or_foreign_is_not_overwritten_once_the_logs_are_trim
         {
             (*knobs.disk.lock().unwrap(), *knobs.origin.lock().unwrap()) = (Some([slot, 666]), origin);
             all.start(2);
-            assert_eq!((all.await_end(2).reason(), knobs.calls("restore")), (Some(reason), 0));
+            assert_eq!(
+                (all.await_end(2).downcast_ref::<Reason>().cloned(), knobs.calls("restore")),
+                (Some(reason), 0)
+            );
             fs::remove_dir_all(all.cluster.data(2)).unwrap();
             all.recover(2);
         }
@@ -147,10 +155,10 @@ fn a_database_of_another_origin_is_refused_and_the_right_one_is_accepted_again()
         all.stop(2).unwrap();
         let own = all.knobs[&2].origin.lock().unwrap().replace(7);
         all.start(2);
-        assert_eq!(all.await_end(2).reason(), Some(Reason::OtherOrigin));
+        assert_eq!(all.await_end(2).downcast_ref::<Reason>().cloned(), Some(Reason::OtherOrigin));
         *all.knobs[&2].origin.lock().unwrap() = None;
         all.start(2);
-        assert_eq!(all.await_end(2).reason(), Some(Reason::NoOrigin));
+        assert_eq!(all.await_end(2).downcast_ref::<Reason>().cloned(), Some(Reason::NoOrigin));
         // The program is rolled forward, back on the operator's word, and forward again.
         for origin in [own, None, own] {
             *all.knobs[&2].origin.lock().unwrap() = origin;
@@ -176,7 +184,7 @@ fn a_halted_copy_serves_again_only_with_a_peers_state() {
             all.knobs[&2].error.store(1_000_000, SeqCst);
             all.nodes[&2].is_finished()
         });
-        assert_matches!(all.await_end(2), Stopped::Diverged(_));
+        assert_matches!(all.await_end(2).downcast_ref(), Some(Stopped::Diverged(_)));
         all.knobs[&2].error.store(0, SeqCst);
         all.start(2);
         all.assert_like_the_first(2);
@@ -225,7 +233,7 @@ fn a_restored_cluster_shows_a_new_server_its_backup_and_shuts_out_a_rehearsal() 
         }
         assert_eq!([0, 1].map(|id| all.count_at(id)), [6, 7]);
         all.start(2);
-        assert_matches!(all.await_end(2).reason(), Some(Reason::OtherCluster(_)));
+        assert_matches!(all.await_end(2).downcast_ref::<Reason>().cloned(), Some(Reason::OtherCluster(_)));
     }
 }
 
@@ -233,7 +241,7 @@ fn a_restored_cluster_shows_a_new_server_its_backup_and_shuts_out_a_rehearsal() 
 fn a_rejected_snapshot_is_not_stored_and_a_marker_is_not_acknowledged() {
     let mut all = Counters::two_of_three(1, None, 10);
     let marker = *b"\xffleasehold hash\0\x9b\x1e\xc4W\xd2h\xa3\x0f\0\0\0\0";
-    assert_eq!(all.nodes[&0].propose(marker).wait(), Err(NodeError::Stopped));
+    assert_eq!(all.nodes[&0].propose(marker).wait(), Err(NodeError::Marker.into()));
     assert!(all.cluster.client().propose(marker).wait().is_err());
 
     let is_trimmed = |node: &Node| node.learnt(Slot(1)).is_none() && node.status().unwrap().applied.0 > 0;
@@ -241,6 +249,6 @@ fn a_rejected_snapshot_is_not_stored_and_a_marker_is_not_acknowledged() {
     all.knobs[&2].rejects_snapshots.store(true, SeqCst);
     for _ in 0..2 {
         all.start(2);
-        assert_matches!(all.await_end(2), Stopped::State(_));
+        assert_matches!(all.await_end(2).downcast_ref(), Some(Stopped::State(_)));
     }
 }

@@ -36,7 +36,7 @@ impl Advance {
     pub(super) fn violates(&self) -> u64 {
         match self.result.meaning.refused {
             Some(_) => bit(REFINEMENT),
-            None if self.result.has_panicked(&self.from) => bit(NO_PANIC),
+            None if self.result.has_panicked() => bit(NO_PANIC),
             None => 0,
         }
     }

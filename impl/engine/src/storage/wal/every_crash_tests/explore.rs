@@ -177,7 +177,11 @@ fn restart(
             answer.try_recv().ok()
         });
         recording.take_calls();
-        recording.owed.note_read(&started, group, &numbers.ok_or("a query gets no answer")??)?;
+        recording.owed.note_read(
+            &started,
+            group,
+            &numbers.ok_or("a query gets no answer")?.map_err(crate::error::Error::from)?,
+        )?;
     }
     recording.take_calls();
     Ok((recording, started.alarms))

@@ -5,7 +5,7 @@ use spec::shard::TransactionId;
 use super::*;
 
 fn without(router: &Router<Stores>, dead: GroupId) -> Router<Stores> {
-    meddled(router, move |group, _| if group == dead { Err("down") } else { Ok(()) })
+    meddled(router, move |group, _| if group == dead { Err(fault("down")) } else { Ok(()) })
 }
 
 #[test]
@@ -92,6 +92,6 @@ fn a_waiter_aborts_a_move_that_stands_still_and_not_one_that_advances() {
         meddled(&router, move |_, _| now(mover.propose(0, Change::Prepare(part(id)).encode())).map(drop));
     assert_eq!(
         [waiter, router].map(|it| now(it.ask(Question::Get { key: "k".into() }))),
-        [Err("late"), Ok(Reply::NotFound)]
+        [Err(fault("late")), Ok(Reply::NotFound)]
     );
 }

@@ -15,7 +15,7 @@ fn three() -> (Router<Stores>, [String; 3]) {
     (router, keys)
 }
 
-fn read(router: &Router<Stores>, keys: &[String]) -> Result<Vec<Option<String>>, &'static str> {
+fn read(router: &Router<Stores>, keys: &[String]) -> Result<Vec<Option<String>>, Error> {
     let steps = keys.iter().map(|key| Step::new(&**key, Action::Get)).collect();
     let Reply::Outcomes(outcomes) = now(router.ask(Question::Read(steps)))? else { panic!("no outcomes") };
     let value = |outcome| {
@@ -38,7 +38,7 @@ fn overtaken(router: &Router<Stores>, keys: &[String], may_write: bool) -> Route
             attempt(&writer, Step::new(&**key, Action::Delete));
             attempt(&writer, set(key, "v"));
         }
-        if is_update && !may_write { Err("forbidden") } else { Ok(()) }
+        if is_update && !may_write { Err(fault("forbidden")) } else { Ok(()) }
     })
 }
 
@@ -61,7 +61,7 @@ fn a_client_that_may_only_read_gets_its_moment_however_busy_one_group_is() {
 fn with_several_busy_groups_a_reader_holds_writers_or_says_that_it_cannot() {
     let (router, keys) = three();
     let reader = overtaken(&router, &keys, false);
-    assert_eq!((read(&reader, &keys), now(reader.count())), (Err("late"), Ok(Err(Unsteady::Busy))));
+    assert_eq!((read(&reader, &keys), now(reader.count())), (Err(fault("late")), Ok(Err(Unsteady::Busy))));
     let reader = overtaken(&router, &keys, true);
     assert_eq!(read(&reader, &keys), Ok(vec![Some("v".into()); 3]));
     assert_eq!((now(reader.count()).unwrap(), all_keys(&reader)), (Ok(3), Ok(3)));
@@ -172,7 +172,7 @@ fn counts_and_scans_find_keys_that_have_moved_and_need_no_group_without_partitio
         ))
         .unwrap()
     );
-    let reader = meddled(&router, |group, _| if group == 1 { Err("down") } else { Ok(()) });
+    let reader = meddled(&router, |group, _| if group == 1 { Err(fault("down")) } else { Ok(()) });
     now(reader.learn()).unwrap();
     let (_, _, total) =
         now(reader.scan(Scan { prefix: Vec::new(), after: None, max: 9, values: false })).unwrap();

@@ -7,13 +7,13 @@ use std::cell::RefCell;
 use std::io::BufRead;
 use std::rc::Rc;
 
-use leasehold_engine::state_machine::{AppliedLog, Frozen, Loader, NotASnapshot, StateMachine};
+use leasehold_engine::state_machine::{AppliedLog, Extension, Frozen, Loader, NotASnapshot, StateMachine};
 use spec::{LocalTime, ServerId, Slot};
 
 use super::burden::Burden;
 use super::mistake::Mistake;
 use super::subject::Instance;
-use crate::sim::checks::order::{BYTES_MAX, Blame, History, Id};
+use crate::sim::checks::order::{Blame, History, Id};
 use crate::sim::checks::symptom::Symptom;
 use crate::sim::hardware::state_cost::StateCost;
 
@@ -49,6 +49,8 @@ pub struct Replica {
     remains: Remains,
     /// Whether the server has accepted the machine's own disk, and so must not take it back to an older state.
     is_accepted: bool,
+    /// The notes on the latest update.
+    notes: Vec<u8>,
 }
 
 impl Drop for Replica {
@@ -76,6 +78,7 @@ impl Replica {
             mistake,
             remains,
             is_accepted: false,
+            notes: Vec::new(),
         };
         replica.instance = replica.checked(instance);
         let (version, applied) = (replica.version(), replica.applied().unwrap_or_default());
@@ -154,15 +157,13 @@ impl Replica {
 
 impl StateMachine for Replica {
     fn apply(&mut self, slot: Slot, wrapped: &[u8]) -> Vec<u8> {
-        self.apply_with_notes(slot, wrapped, &mut Vec::new())
-    }
-
-    fn apply_with_notes(&mut self, slot: Slot, wrapped: &[u8], notes: &mut Vec<u8>) -> Vec<u8> {
         let (id, update) = unwrap(wrapped).unwrap_or((Id::MAX, wrapped));
         self.history.borrow_mut().given(self.server, self.position, slot, id, update);
         self.position += 1;
         self.share_state(0);
-        let result = self.write(|instance| instance.apply(slot, update, notes)).unwrap_or_default();
+        let mut notes = Vec::new();
+        let result = self.write(|instance| instance.apply(slot, update, &mut notes)).unwrap_or_default();
+        self.notes = notes;
         self.history.borrow_mut().returned(self.server, self.position, &result);
         self.read(Instance::check_invariants);
         if self.position.is_multiple_of(COMPARE_EVERY) {
@@ -200,21 +201,8 @@ impl StateMachine for Replica {
         self.answer(wrapped, |instance, query| instance.query(query).map(Some)).unwrap_or_default()
     }
 
-    fn query_log(&self, wrapped: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
-        self.answer(wrapped, |it, query| {
-            it.read("query_log", |machine| machine.query_log(query, &Unwrapped(log)))
-        })
-    }
-
-    fn was_refused(&self, result: &[u8]) -> bool {
-        // Without its id, padding cannot be told from the result.
-        result.len() <= BYTES_MAX
-            && self.read(|it| it.read("was_refused", |machine| machine.was_refused(result))).unwrap_or(false)
-    }
-
-    fn needs_operator(&self, wrapped: &[u8]) -> bool {
-        let update = unwrap(wrapped).map_or(wrapped, |(_, update)| update);
-        self.read(|it| it.read("needs_operator", |machine| machine.needs_operator(update))).unwrap_or(false)
+    fn extension(&self) -> Option<&dyn Extension> {
+        Some(self)
     }
 
     fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {
@@ -225,12 +213,8 @@ impl StateMachine for Replica {
         Some(wrap(id, &update))
     }
 
-    fn note_time(&mut self, now: LocalTime) {
-        self.write(|it| it.write("note_time", |machine| machine.note_time(now)));
-    }
-
-    fn takes_note_of_time(&mut self, now: LocalTime) -> bool {
-        self.write(|it| it.write("note_time", |machine| machine.takes_note_of_time(now))).unwrap_or(true)
+    fn note_time(&mut self, now: LocalTime) -> bool {
+        self.write(|it| it.write("note_time", |machine| machine.note_time(now))).unwrap_or(true)
     }
 
     fn snapshot(&self) -> Option<Vec<u8>> {
@@ -267,6 +251,28 @@ impl StateMachine for Replica {
 
     fn install(&mut self, loaded: &mut (dyn Any + Send)) -> Result<(), NotASnapshot> {
         self.replace_state(loaded.downcast_ref::<Vec<u8>>().ok_or_else(not_wrapped)?)
+    }
+}
+
+impl Extension for Replica {
+    fn notes(&self, _: Slot) -> &[u8] {
+        &self.notes
+    }
+
+    fn answer_from_log(&self, wrapped: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
+        self.answer(wrapped, |instance, query| {
+            instance.read("extension", |machine| machine.extension()?.answer_from_log(query, &Unwrapped(log)))
+        })
+    }
+
+    fn requires_operator(&self, wrapped: &[u8]) -> bool {
+        let update = unwrap(wrapped).map_or(wrapped, |(_, update)| update);
+        let requires = self.read(|instance| {
+            instance.read("extension", |machine| {
+                machine.extension().is_some_and(|it| it.requires_operator(update))
+            })
+        });
+        requires.unwrap_or(false)
     }
 }
 

@@ -125,7 +125,11 @@ impl Instance {
         update: &[u8],
         notes: &mut Vec<u8>,
     ) -> Result<Vec<u8>, Symptom> {
-        self.write("apply", |machine| machine.apply_with_notes(slot, update, notes))
+        self.write("apply", |machine| {
+            let result = machine.apply(slot, update);
+            notes.extend_from_slice(machine.extension().map_or(&[], |extension| extension.notes(slot)));
+            result
+        })
     }
 
     pub(crate) fn query(&self, query: &[u8]) -> Result<Vec<u8>, Symptom> {

@@ -8,8 +8,9 @@ use std::time::Duration;
 use leasehold_engine::clock::{millis, to_millis};
 use leasehold_engine::host::Applied;
 use leasehold_engine::rng::Rng;
-use leasehold_node::merged::{self, Pending};
+use leasehold_node::merged;
 use leasehold_store::client::{self, Link, Multiplexer};
+use leasehold_store::pending::Pending;
 use leasehold_transport::{Origin, Sender};
 use spec::Span;
 

@@ -3,12 +3,10 @@
 use std::cell::Cell;
 
 use leasehold_engine::clock::millis;
-use leasehold_engine::internal::Work;
 use leasehold_engine::rng::Rng;
-use leasehold_engine::server::Stopped;
+use leasehold_engine::server::{Stopped, Work};
 use leasehold_engine::state_machine::StateMachine;
-use leasehold_node::merged::internal::{self, Loan};
-use leasehold_node::merged::{Job, Layer};
+use leasehold_node::merged::{Job, Layer, Loan};
 use spec::Span;
 
 use crate::sim::hardware::machine::SimServer;
@@ -38,7 +36,7 @@ impl Process {
     }
 
     pub(super) fn has_state(&self) -> bool {
-        !internal::lacks_state(&self.layer)
+        !self.layer.lacks_state()
     }
 
     pub(super) fn is_in_call(&self, now: i64) -> bool {
@@ -59,8 +57,8 @@ impl Process {
         let Self { layer, cost, jobs, loan, busy_until, .. } = self;
         jobs.extract_if(.., |(at, _)| *at <= now).for_each(|(_, job)| _ = cost.in_background(job));
         loop {
-            internal::poll(layer, server, &mut |job| jobs.push((now + rng.up_to(JOB_MAX).0, job)))?;
-            if let Some(lent) = internal::lend(layer) {
+            layer.poll(server, &mut |job| jobs.push((now + rng.up_to(JOB_MAX).0, job)))?;
+            if let Some(lent) = layer.lend() {
                 let longest = if rng.percent(1) { VERY_SLOW_MAX } else { SLOW_MAX };
                 let delay = if is_slow { rng.up_to(longest) } else { Span::ZERO };
                 *loan = Some((now.max(*busy_until) + delay.0, lent));
@@ -74,7 +72,7 @@ impl Process {
                 });
             });
             *busy_until = now + took.get().0;
-            internal::take_back(layer, due);
+            layer.take_back(due);
         }
     }
 }

@@ -3,13 +3,12 @@
 use std::net::SocketAddr;
 
 use leasehold_engine::clock::{millis, to_millis};
-use leasehold_engine::internal::{follow_path, request_key};
 use leasehold_engine::rng::Rng;
+use leasehold_engine::session::request_key;
 use leasehold_engine::wire::Response;
 use leasehold_node::node::GROUP;
 use leasehold_store::client::{Operation, Outcome, Session};
-use leasehold_transport::internal::{PacedSocket, Priority};
-use leasehold_transport::{Origin, Received, Sender, decode};
+use leasehold_transport::{Origin, PacedSocket, Priority, Received, Sender, decode};
 use spec::{LocalTime, Span};
 
 use super::application::{Answer, Application, Caller};
@@ -29,7 +28,7 @@ pub(super) struct Client<T> {
     judge: Judge,
     card: Card,
     socket: PacedSocket<Card>,
-    /// Whether it uses the socket beneath, as releases up to 0.1.3 do.
+    /// Whether it uses the socket beneath, as a client may that only follows the README of the transport.
     pub(super) is_plain: bool,
     pub(super) flush_at: Option<i64>,
     received: Received,
@@ -128,7 +127,7 @@ impl<T> Client<T> {
             self.rest_until = now + 1 + self.rng.up_to(self.thinks).0;
         }
         self.card.set_time(now);
-        follow_path(&mut self.session, GROUP, &mut self.socket, LocalTime(now));
+        self.session.follow_path(GROUP, &mut self.socket, LocalTime(now));
         while let Some((to, request)) = self.session.poll(LocalTime(now)) {
             if self.is_plain {
                 self.socket.socket_mut().send(to, GROUP, &request);
@@ -196,7 +195,7 @@ impl<T> Client<T> {
         let responses: Vec<Response> = responses.collect();
         for response in responses {
             if let Some(ended) = self.session.on_response(response, LocalTime(now)) {
-                follow_path(&mut self.session, GROUP, &mut self.socket, LocalTime(now));
+                self.session.follow_path(GROUP, &mut self.socket, LocalTime(now));
                 self.on_ended(scene, &ended, application);
                 let thinks = match self.pace {
                     Pace::Usual => self.thinks,

@@ -3,8 +3,8 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use leasehold_engine::error::Error;
 use leasehold_engine::host::{Applied, Done, NodeError};
-use leasehold_engine::internal::query_stale;
 use leasehold_store::kv::router::Groups;
 use leasehold_store::pending::Pending;
 use spec::shard::GroupId;
@@ -60,7 +60,7 @@ impl Local {
             match request {
                 Request::Propose(group, update, done) => server.propose(group, update.into(), done),
                 Request::Read(group, query, done) => server.query(group, query.into(), done),
-                Request::ReadStale(group, query, done) => query_stale(server, group, query.into(), done),
+                Request::ReadStale(group, query, done) => server.query_stale(group, query.into(), done),
             }
         }
     }
@@ -77,24 +77,22 @@ impl Local {
 }
 
 impl Groups for Local {
-    type Error = NodeError;
-
-    fn propose(&self, group: GroupId, change: Vec<u8>) -> Pending<Applied, NodeError> {
+    fn propose(&self, group: GroupId, change: Vec<u8>) -> Pending<Applied> {
         let (done, answer) = oneshot::channel();
         self.queue().requests.push(Request::Propose(group, change, done));
-        Pending::begin(async move { answer.await.unwrap_or(Err(NodeError::OutcomeUnknown)) })
+        Pending::begin(async move { Ok(answer.await.unwrap_or(Err(NodeError::OutcomeUnknown))?) })
     }
 
-    fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>, NodeError> {
+    fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>> {
         let (done, answer) = oneshot::channel();
         self.queue().requests.push(Request::Read(group, question, done));
-        Pending::begin(async move { answer.await.unwrap_or(Err(NodeError::Stopped)) })
+        Pending::begin(async move { Ok(answer.await.unwrap_or(Err(NodeError::Stopped))?) })
     }
 
-    fn read_any(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>, NodeError> {
+    fn read_any(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>> {
         let (done, answer) = oneshot::channel();
         self.queue().requests.push(Request::ReadStale(group, question, done));
-        Pending::begin(async move { answer.await.unwrap_or(Err(NodeError::Stopped)) })
+        Pending::begin(async move { Ok(answer.await.unwrap_or(Err(NodeError::Stopped))?) })
     }
 
     async fn pause(&self, length: Duration) {
@@ -108,15 +106,11 @@ impl Groups for Local {
         TIMEOUT
     }
 
-    fn late(&self) -> NodeError {
-        NodeError::Busy
+    fn late(&self) -> Error {
+        NodeError::Busy.into()
     }
 
-    fn unexpected() -> NodeError {
+    fn unexpected() -> Error {
         panic!("the store's response cannot be decoded")
-    }
-
-    fn is_removed(error: &NodeError) -> bool {
-        *error == NodeError::Removed
     }
 }

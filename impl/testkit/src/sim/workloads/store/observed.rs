@@ -55,8 +55,8 @@ impl StateMachine for Observed {
         self.store.extension()
     }
 
-    fn note_time(&mut self, now: LocalTime) {
-        self.store.note_time(now);
+    fn note_time(&mut self, now: LocalTime) -> bool {
+        self.store.note_time(now)
     }
 
     fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {

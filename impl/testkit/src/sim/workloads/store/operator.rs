@@ -7,7 +7,7 @@ use std::time::Duration;
 use leasehold_engine::clock::{NANOS_PER_MILLI, millis};
 use leasehold_engine::members::Contacts;
 use leasehold_engine::rng::Rng;
-use leasehold_store::admin::{self, Cause, Command, Error, Options, Outcome};
+use leasehold_store::admin::{self, Cause, Command, Options, Outcome, Unfinished};
 use leasehold_store::client::Client;
 use spec::shard::DIRECTORY;
 use spec::{Refusal, ServerId, Span};
@@ -204,7 +204,9 @@ impl Operator {
             let mut operator = operator.borrow_mut();
             match &ended {
                 Ok(outcome) => operator.on_success(&job, outcome),
-                Err(error) => operator.on_failure(&job, error),
+                Err(error) => {
+                    operator.on_failure(&job, error.downcast_ref().expect("a command says how far it came"))
+                }
             }
             operator.context.ended(job.activity(), ended.is_ok())
         })
@@ -225,7 +227,7 @@ impl Operator {
         self.given_up_at.take_if(|at| context.now.get() - *at > REQUESTS_LAST.0);
     }
 
-    fn on_failure(&mut self, job: &Job, error: &Error) {
+    fn on_failure(&mut self, job: &Job, error: &Unfinished) {
         let message = error.to_string();
         self.note(&message);
         let Some(current) = &mut self.current else { return };

@@ -2,9 +2,9 @@
 
 use std::rc::Rc;
 
+use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::rng::Rng;
-use leasehold_store::client::feed::{self, FeedError};
-use leasehold_store::client::{Client, ClientError};
+use leasehold_store::client::{Client, feed};
 use leasehold_store::kv::router::{Groups, Router};
 use leasehold_store::kv::{Action, Outcome, Question, Reply, Step};
 
@@ -89,7 +89,7 @@ pub(super) async fn export(client: Client, context: Rc<Context>) -> bool {
         let bound = export.revision;
         let keep = |(key, value, _)| {
             pairs.push((key, value));
-            Ok::<_, FeedError>(())
+            Ok::<_, Error>(())
         };
         export.for_each(keep).map(|()| bound)
     });
@@ -108,16 +108,13 @@ pub(super) async fn export(client: Client, context: Rc<Context>) -> bool {
 }
 
 /// Checks that an error of the feed is one that faults, load or an operator can cause.
-pub(super) fn may_happen(error: &FeedError) -> Result<(), String> {
-    match error {
-        FeedError::Client(ClientError::Unexpected | ClientError::TooLong { .. } | ClientError::Forbidden) => {
-            Err(error.to_string())
-        }
-        FeedError::Client(_)
-        | FeedError::Trimmed { .. }
-        | FeedError::Removed(_)
-        | FeedError::TooBusy
-        | FeedError::Silent(_) => Ok(()),
+pub(super) fn may_happen(error: &Error) -> Result<(), String> {
+    match error.kind() {
+        ErrorKind::OutcomeUnknown
+        | ErrorKind::NoAnswer
+        | ErrorKind::Busy
+        | ErrorKind::Removed
+        | ErrorKind::MissedChanges => Ok(()),
         _ => Err(error.to_string()),
     }
 }

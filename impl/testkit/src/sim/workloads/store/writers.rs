@@ -1,6 +1,5 @@
 //! Clients that change keys, and check their answers against the reference.
 
-use std::fmt::Display;
 use std::rc::Rc;
 
 use leasehold_engine::rng::Rng;
@@ -25,7 +24,7 @@ const TOO_MUCH: (usize, usize) = (5_000, 220);
 const LIVES_MS_MAX: u64 = 1_500;
 
 /// Writes until the last writes are due, and then until one has succeeded.
-pub(super) async fn write_on<G: Groups<Error: Display>>(router: Router<G>, context: Rc<Context>) -> bool {
+pub(super) async fn write_on<G: Groups>(router: Router<G>, context: Rc<Context>) -> bool {
     let mut rng = context.rng();
     loop {
         let is_last = context.stage.get() >= Stage::LastWrites;
@@ -37,11 +36,7 @@ pub(super) async fn write_on<G: Groups<Error: Display>>(router: Router<G>, conte
 }
 
 /// Makes one change of some kind. Returns whether the store has answered.
-pub(super) async fn write<G: Groups<Error: Display>>(
-    router: &Router<G>,
-    context: &Context,
-    rng: &mut Rng,
-) -> bool {
+pub(super) async fn write<G: Groups>(router: &Router<G>, context: &Context, rng: &mut Rng) -> bool {
     let (mut tag, key) = (context.next_tag(), one_of(rng, &context.data.keys));
     let change = match rng.below(20) {
         0..3 => {
@@ -108,16 +103,12 @@ fn put(key: &[u8], value: Vec<u8>) -> Step {
 }
 
 /// Gives a key a new value. Returns whether that was acknowledged.
-pub(super) async fn overwrite<G: Groups<Error: Display>>(
-    router: &Router<G>,
-    context: &Context,
-    key: &[u8],
-) -> bool {
+pub(super) async fn overwrite<G: Groups>(router: &Router<G>, context: &Context, key: &[u8]) -> bool {
     let tag = context.next_tag();
     submit(router, context, Change::Put { key: key.into(), value: tag.clone() }, tag).await
 }
 
-pub(super) async fn submit<G: Groups<Error: Display>>(
+pub(super) async fn submit<G: Groups>(
     router: &Router<G>,
     context: &Context,
     change: Change,

@@ -1,6 +1,0 @@
-#[path = "counter.rs"]
-pub(crate) mod counter;
-#[path = "lock.rs"]
-pub(crate) mod lock;
-#[path = "seats.rs"]
-pub(crate) mod seats;
