@@ -76,7 +76,7 @@ fn serve() -> Result<(), Box<dyn Error>> {
 
 #[test]
 fn seats_survive_faults() {
-    leasehold_testkit::sim::Simulation::new(Seats::default)
+    leasehold::sim::Simulation::new(Seats::default)
         .updates(|rng| match rng.below(3) {
             0 => format!("free {}", rng.below(8)),
             _ => format!("take {} guest{}", rng.below(8), rng.below(6)),

@@ -67,7 +67,7 @@ impl Foundation {
         self.0.membership.members().collect()
     }
 
-    /// As bytes, for [`StateMachine::founded`](crate::state_machine::StateMachine::founded).
+    /// As bytes, for the extension of a state machine.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         postcard::to_vec(self).expect("members are plain data")

@@ -7,8 +7,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use leasehold_testkit::fuzzing::reseal_segment;
 use leasehold_engine::storage::wal::{self, Identity, Log, LogError, LogOptions};
+use leasehold_testkit::fuzzing::reseal_segment;
 use libfuzzer_sys::fuzz_target;
 use tempfile::TempDir;
 

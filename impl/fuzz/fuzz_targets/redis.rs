@@ -2,8 +2,8 @@
 #![no_main]
 
 use leasehold::kv::{Reply, Store};
-use leasehold_node::frontend::redis::{Request, Session, decode};
 use leasehold::state_machine::StateMachine;
+use leasehold_node::frontend::redis::{Request, Session, decode};
 use libfuzzer_sys::fuzz_target;
 use spec::Slot;
 

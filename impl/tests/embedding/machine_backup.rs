@@ -19,7 +19,7 @@ const NEW: &str = "cluster = 2\nsnapshot_slots = 8";
 
 fn start(config: &NodeConfig, is_merged: bool) -> Node {
     match is_merged {
-        true => Node::start_merged(&config, Tally::default(), |_| {}).unwrap(),
+        true => Node::start_merged(config, Tally::default(), |_| {}).unwrap(),
         false => Node::start_groups(config, |_| Tally::default(), |_| {}).unwrap(),
     }
 }

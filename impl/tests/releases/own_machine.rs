@@ -57,7 +57,7 @@ fn start(config: &NodeConfig, version: u32) -> Node {
     let journal = Journal { updates: Vec::new(), version };
     match config.groups {
         1 => Node::start(config, journal).unwrap(),
-        _ => Node::start_merged(&config, journal, |_| {}).unwrap(),
+        _ => Node::start_merged(config, journal, |_| {}).unwrap(),
     }
 }
 

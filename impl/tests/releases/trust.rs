@@ -98,15 +98,15 @@ fn config(here: &Installation, server: u8, addresses: &[SocketAddr], groups: u16
 }
 
 /// Several groups are merged.
-fn start(config: NodeConfig, journal: Journal) -> Result<Node, Error> {
+fn start(config: &NodeConfig, journal: Journal) -> Result<Node, Error> {
     match config.groups {
-        1 => Node::start(&config, journal),
-        _ => Node::start_merged(&config, journal, |_| {}),
+        1 => Node::start(config, journal),
+        _ => Node::start_merged(config, journal, |_| {}),
     }
 }
 
 fn start_alone(here: &Installation, groups: u16, journal: Journal) -> Result<Node, Error> {
-    start(config(here, 0, &free_addresses(1).unwrap(), groups), journal)
+    start(&config(here, 0, &free_addresses(1).unwrap(), groups), journal)
 }
 
 fn record_database(to: &Path, groups: u16) {
@@ -170,7 +170,7 @@ fn inherited_notes(here: &Installation) -> usize {
 /// agree.
 fn record_heir(to: &Path, groups: u16) {
     let (here, addresses) = (Installation::empty(), free_addresses(3).unwrap());
-    let start = |server| start(config(&here, server, &addresses, groups), Journal::default()).unwrap();
+    let start = |server| start(&config(&here, server, &addresses, groups), Journal::default()).unwrap();
     let (source, third) = (start(1), start(2));
     for update in 0..UPDATES {
         source.propose(vec![update]).wait().unwrap();
@@ -197,7 +197,7 @@ fn continue_heir(here: &Installation, groups: u16) -> ([Node; 2], UdpSocket) {
     let addresses = free_addresses(3).unwrap();
     let stopped = UdpSocket::bind(addresses[2]).unwrap();
     let nodes =
-        [0, 1].map(|server| start(config(here, server, &addresses, groups), Journal::default()).unwrap());
+        [0, 1].map(|server| start(&config(here, server, &addresses, groups), Journal::default()).unwrap());
     for node in &nodes {
         assert_eq!(wait_for("a read is served", || node.read("").wait().ok()), Vec::from_iter(0..UPDATES));
     }
@@ -248,7 +248,7 @@ fn record_dispute(to: &Path) {
     let (here, addresses) = (Installation::empty(), free_addresses(3).unwrap());
     let nodes = [0, 1].map(|server| {
         let journal = Journal { result: vec![server], ..Journal::default() };
-        start(config(&here, server, &addresses, 1), journal).unwrap()
+        start(&config(&here, server, &addresses, 1), journal).unwrap()
     });
     let _pending: Vec<_> = (0..UPDATES).map(|update| nodes[0].propose(vec![update])).collect();
     wait_until("server 0 is in a dispute", || !disputers(&nodes[0]).is_empty());
@@ -263,7 +263,7 @@ fn a_released_dispute_and_the_file_starts_outlast_a_start() {
     }
     for path in recorded::since("83fbb67", "dispute") {
         let here = Installation::of(&path);
-        let node = start(config(&here, 0, &free_addresses(3).unwrap(), 1), Journal::default()).unwrap();
+        let node = start(&config(&here, 0, &free_addresses(3).unwrap(), 1), Journal::default()).unwrap();
         wait_until("the dispute is reported", || disputers(&node) == [ServerId(1)]);
         let [then, now] = [path.join("0/starts"), here.path("0/starts")];
         wait_until("this start is noted", || recorded::read(&now) != recorded::read(&then));

@@ -23,6 +23,9 @@ mod rounds;
 mod status;
 mod system;
 
+// The manifest asks for its features.
+use thiserror as _;
+
 pub use checkpoint::Checkpoints;
 pub use error::{Error, ErrorKind};
 pub use hosts::Hosts;

@@ -243,7 +243,7 @@ impl StoreClient {
     /// Makes every later revision, in every group, higher than `at_least`, so that a store which is restored from a backup
     /// repeats no revision or fencing token of the lost one. Call it before the keys are written. Calling it again does no harm.
     ///
-    /// Revisions are then no longer log slots, which [`Client::watch`] and [`Client::propose`] go on using. A value of 2⁴⁸ or more
+    /// Revisions are then no longer log slots, which [`Client::propose`] goes on using. A value of 2⁴⁸ or more
     /// gets `Incompatible`.
     pub fn raise_revisions(&self, at_least: Slot) -> Pending<()> {
         let router = self.0.clone();

@@ -253,7 +253,7 @@ impl LocalServers {
     }
 
     fn config(&self, server: u8) -> Result<NodeConfig, Failure> {
-        Ok(NodeConfig::load(&self.config_path(server)).map_err(Failure::runtime)?)
+        NodeConfig::load(&self.config_path(server)).map_err(Failure::runtime)
     }
 
     /// The destination for a client of these servers.

@@ -136,7 +136,6 @@ impl<M: StateMachine + 'static> Simulation<M> {
     }
 
     /// Lets some seeds begin with a restored backup, and one machine hang in others.
-    #[must_use]
     pub fn harsh(mut self) -> Self {
         self.subject.is_harsh = true;
         self

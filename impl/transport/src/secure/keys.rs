@@ -254,7 +254,7 @@ impl FromStr for Secret {
 
 impl fmt::Display for PublicKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{PUBLIC}:{}", const_hex::encode(&self.0))
+        write!(f, "{PUBLIC}:{}", const_hex::encode(self.0))
     }
 }
 

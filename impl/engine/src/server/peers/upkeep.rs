@@ -278,7 +278,7 @@ pub(crate) fn compare_states(
                 match host.copies().inherited() {
                     0 => core.io.endpoint.send(to, id, &PeerMessage::StateHash(hash)),
                     slot => {
-                        core.io.endpoint.send(to, id, &PeerMessage::News(News::InheritedHash(hash, slot)))
+                        core.io.endpoint.send(to, id, &PeerMessage::News(News::InheritedHash(hash, slot)));
                     }
                 }
             }

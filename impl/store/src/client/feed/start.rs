@@ -96,7 +96,7 @@ impl Start {
                         Err(error) if error.kind() == ErrorKind::NoAnswer && !owners.contains(&group) => {
                             silent.insert(group);
                         }
-                        Err(error) => return Err(error.into()),
+                        Err(error) => return Err(error),
                     }
                 }
                 return Ok(Position { slots, removed, silent });
@@ -214,7 +214,7 @@ async fn ask_last_slots(
     for (group, answer) in groups.into_iter().map(ask).collect::<Vec<_>>() {
         match answer.await {
             Err(error) if let Some(&ClientError::Removed(last)) = error.downcast_ref() => {
-                slots.push((group, Ok(Last::Removed(last))))
+                slots.push((group, Ok(Last::Removed(last))));
             }
             answer => slots.push((group, answer.map(|(last, _)| Last::Chosen(last)))),
         }

@@ -103,7 +103,7 @@ impl<'a> Clients<'a> {
         }
         match call(&connection.with_timeout(super::REST).store(), 0, Act::Get) {
             Err(error) if error.kind() == ErrorKind::NoAnswer => {
-                _ = self.lost.fetch_add(1, Ordering::Relaxed)
+                _ = self.lost.fetch_add(1, Ordering::Relaxed);
             }
             other => _ = other?,
         }

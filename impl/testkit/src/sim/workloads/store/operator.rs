@@ -205,7 +205,7 @@ impl Operator {
             match &ended {
                 Ok(outcome) => operator.on_success(&job, outcome),
                 Err(error) => {
-                    operator.on_failure(&job, error.downcast_ref().expect("a command says how far it came"))
+                    operator.on_failure(&job, error.downcast_ref().expect("a command says how far it came"));
                 }
             }
             operator.context.ended(job.activity(), ended.is_ok())
