@@ -81,14 +81,15 @@ fn a_process_listens_only_on_its_address_and_outlasts_callers_that_are_not_of_th
 #[test]
 fn a_wrong_list_of_hosts_or_command_line_is_refused() {
     let directory = directory("usage");
-    let files: [(&[u8], &str); 8] = [
+    let files: [(&[u8], &str); 9] = [
         (b"# nobody\n", "lists no process"),
         (b"127.0.0.1\n", "line 1: '127.0.0.1' is not one HOST:PORT"),
         (b"127.0.0.1:0\n", "is not one HOST:PORT"),
         (b"127.0.0.1:7300 127.0.0.1:7301\n", "is not one HOST:PORT"),
         (b"127.0.0.1:7300\n\n127.0.0.1:7300\n", "line 3: '127.0.0.1:7300' is the address of process 0"),
         (b"0.0.0.0:7300\n", "every network"),
-        (b"\xff\xfe1\x002\x007\x00", "UTF-8"),
+        (b"\xff\xfe1\x002\x007\x00", "line 1: '127' is not one HOST:PORT"),
+        (b"127.0.0.1:7300\xff\n", "UTF-8"),
         (b"127.0.0.1:7300\n", "there is no process 5"),
     ];
     for (file, words) in files {
