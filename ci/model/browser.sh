@@ -363,7 +363,7 @@ traces() (
     shown timely-quorum simulate --timely-quorum --variant doubt-unseats --seed 7 --walks 200
     shown two-thousand simulate --long --seed 7 --first 21 --walks 1
     shown small-model decisions --variant numbers-shared
-    shown whole-servers decisions --variant heir-is-witness
+    shown whole-servers decisions --variant hung-leader-stays
     shown patience decisions --variant syncs-unknown
 )
 

@@ -3,8 +3,8 @@
 
 pub mod apply;
 pub mod assertions;
+pub mod audit;
 pub mod checkpoint;
-pub mod copies;
 pub mod fencing;
 pub mod handover;
 pub mod lineage;

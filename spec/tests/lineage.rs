@@ -148,17 +148,3 @@ fn a_cluster_gets_a_lineage_although_a_snapshot_precedes_its_first_session() {
         "a leftover server that has fetched the snapshot must not pass for new"
     );
 }
-
-#[test]
-fn hashes_of_a_peer_with_a_lineage_count_only_once_the_server_has_that_lineage() {
-    let (peer, restored) = (ServerId(1), Some(of_backup(1)));
-    for own in [None, restored] {
-        let mut lineage = Lineage::new(own);
-        lineage.on_claim(peer, own);
-        assert!(lineage.may_compare_with(peer));
-        lineage.on_claim(peer, Some(EARLIER));
-        assert!(!lineage.may_compare_with(peer));
-        lineage.on_history_from(peer);
-        assert!(lineage.may_compare_with(peer));
-    }
-}

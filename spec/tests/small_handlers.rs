@@ -1,8 +1,7 @@
 //! The cases of the small handlers that the default check does not reach. `ci/model/coverage.toml` lists them.
 
-use spec::internal::apply::{Applier, MachineInfo, RestorePlan, Step, StopReason, StoredTrust, Trust};
+use spec::internal::apply::{Applier, MachineInfo, Step, StopReason, StoredTrust, Trust};
 use spec::internal::checkpoint::replay;
-use spec::internal::copies::{Claim, Copies, Halt, Range};
 use spec::internal::lineage::{Lineage, are_apart};
 use spec::internal::read_index::Reads;
 use spec::internal::salvage::{Disk, Founding, salvage};
@@ -48,16 +47,6 @@ fn a_replay_skips_a_missing_snapshot_only_if_the_log_is_damaged_anyway() {
     assert_eq!(replay(None, [&damage, &snapshot]).unwrap().lacks, Slot(9));
     assert_eq!(replay(None, [&vote(1 << 40, Command::NoOp)]), None);
     assert!(replay::<u8>(None, [&Record::Snapshot(Snapshot::default())]).is_some());
-}
-
-#[test]
-fn an_outvoted_copy_halts_only_once_a_majority_of_the_voters_runs_without_it() {
-    let mut copies = Copies::default();
-    copies.set_others(servers(&[1, 2, 3]));
-    let claims = [1, 3].map(|id| (ServerId(id), Claim { hash: 7, inherited: 0 })).into();
-    assert_eq!(copies.compare(Range { from: 0, to: 64 }, 8, &claims), Some(Halt::Outvoted));
-    let puts_off = |up: [u8; 2]| copies.puts_off(Halt::Outvoted, servers(&up), servers(&[0, 1, 2]));
-    assert_eq!([[1, 3], [1, 2]].map(puts_off), [true, false]);
 }
 
 #[test]
@@ -143,20 +132,4 @@ fn an_overdue_read_is_repeated_by_one_executor_and_never_by_the_last() {
     assert_eq!(repeated_by(&[0], &[0, 1, 2], 9), []);
     assert_eq!(repeated_by(&[0], &[0, 2], 10), []);
     assert_eq!(repeated_by(&[0, 1], &[0, 1, 2, 3, 4], 10), []);
-}
-
-#[test]
-fn a_disputed_database_that_keeps_its_state_adopts_the_hash_of_its_own_snapshot_only() {
-    let opened = MachineInfo { applied: Some(Slot(9)), ..MachineInfo::default() };
-    let (mut applier, mut copies) =
-        (Applier::start(StoredTrust::default(), opened, || true), Copies::default());
-    assert!(applier.adopts_hash(RestorePlan::Head, Slot(9), 9));
-    copies.set_others([1, 2].map(ServerId).into_iter().collect());
-    copies.compare(Range { from: 0, to: 8 }, 1, &[(ServerId(1), Claim { hash: 2, inherited: 0 })].into());
-    applier.on_compared(&copies);
-    assert!(!applier.adopts_hash(RestorePlan::Head, Slot(9), 9));
-    assert!(
-        applier.adopts_hash(RestorePlan::Head, Slot(9), 4)
-            && applier.adopts_hash(RestorePlan::All, Slot(9), 9)
-    );
 }

@@ -1,9 +1,8 @@
 //! Connects the [handler that decides on a state machine](spec::internal::apply) with that machine and with the operator.
 
+use spec::ServerId;
 use spec::internal::apply::{Applier, MachineInfo, StopReason, StoredTrust};
-use spec::{ServerId, ServerSet};
 
-use crate::members::name;
 use crate::reason::Reason;
 use crate::state_machine::StateMachine;
 
@@ -37,18 +36,6 @@ pub fn check_applier(applier: &Applier) -> Result<(), Reason> {
 /// The alarm for a state machine that lacks a state.
 pub const LACKS_STATE: &str = "the state machine's data is older than the data directory, or was found to be wrong. It \
     answers nothing until a peer's snapshot has replaced it. If no peer has one to give, see `Divergence` in docs/storage.md";
-
-/// The alarm for a dispute that has begun, if one has.
-#[must_use]
-pub fn dispute_alarm(before: ServerSet, now: ServerSet) -> Option<String> {
-    (!now.without(before).is_empty()).then(|| {
-        format!(
-            "the results of this server and of {} differ. Until a further copy shows which is wrong, this one answers nothing and \
-             keeps its whole log. Start or replace the servers that are down, or see `leasehold resolve --help`",
-            name(now)
-        )
-    })
-}
 
 #[cfg(test)]
 mod tests {

@@ -138,6 +138,7 @@ pub enum Resolved {
 /// this for each with the same `trusted`, and start them again. **The state of the others is then overwritten.**
 ///
 /// A trusted server that is in no dispute believes a state that it had discarded, and a database that no longer names its origin.
+/// It also takes one snapshot that no majority has confirmed, from which the others can be rebuilt.
 ///
 /// # Errors
 /// If the directory is missing, another server's or in use, or the disk fails.

@@ -13,8 +13,8 @@
 //! Updates and reads are linearizable, and an update is applied at most once. The updates of one client or node keep their order,
 //! except after an unknown outcome. A slow executor holds up only its own program, and clients move to a faster one.
 //!
-//! Executors of one version compare their results. Of three or more, a wrong one halts, though it may answer clients until then. Two that
-//! differ answer nothing until a third has decided. Of two, both halt. With one, nobody notices.
+//! Executors of one version compare their results, and one that differs from a majority of them halts. It may answer clients until then.
+//! While results differ and no majority agrees, nobody answers. With one executor, nobody notices a wrong result.
 //!
 //! # Limits
 //!
@@ -34,26 +34,25 @@
 //! takes two seconds more (16 for `snapshot`), or twice as long as its longest call so far.
 //!
 //! A checkpoint is used once a majority of the executors has had the same results. Executors that are down must not fill the others'
-//! disks, so after `snapshot_bytes` of further updates it is enough that nobody disputes it. So it is when an executor has no
-//! state without it. That raises an alarm.
+//! disks, so after `snapshot_bytes` of further updates it is enough that no results have differed. So it is when an executor has no
+//! state without the checkpoint. That raises an alarm.
 //!
 //! Checkpoints travel through the log, and add up to 50% to the traffic. For the sizes in `docs/operate.md`, count four times your
 //! snapshot as the store's size.
 
 mod alarms;
+mod auditing;
 mod background;
 mod backup;
 mod call;
 mod checkpoints;
 mod client;
-mod comparison;
 mod drive;
 mod entry;
 mod error;
 mod executor;
 mod executors;
 mod group_machine;
-mod hashes;
 mod held;
 mod layer;
 mod loan;
@@ -65,6 +64,7 @@ mod reads;
 mod relay;
 mod request;
 mod results;
+mod roles;
 mod start;
 mod stream;
 #[cfg(test)]

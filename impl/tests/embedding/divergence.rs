@@ -40,8 +40,11 @@ fn the_server_whose_state_differs_from_the_others_halts_and_they_go_on() {
     });
     let stopped = wrong.stop().unwrap_err();
     let Some(Stopped::Diverged(diverged)) = stopped.downcast_ref() else { panic!("{stopped}") };
-    assert_eq!((diverged.group, diverged.slot), (0, Slot(128)), "{diverged}");
-    assert!(stopped.to_string().contains("server 0's to") && stopped.to_string().contains("deterministic"));
+    assert_eq!((diverged.group, diverged.outvoted.by.len()), (0, 2), "{diverged}");
+    assert!(
+        stopped.to_string().contains("servers 0") && stopped.to_string().contains("deterministic"),
+        "{stopped}"
+    );
     for _ in 0..200 {
         nodes[0].propose("").wait().unwrap();
     }

@@ -166,32 +166,6 @@ fn inherited_notes(here: &Installation) -> usize {
     log.windows(INHERITED_NOTE.len()).filter(|bytes| *bytes == INHERITED_NOTE).count()
 }
 
-/// Server 0 joins late, and gets its state from server 1. It goes on saying so, because server 2 has stopped and cannot
-/// agree.
-fn record_heir(to: &Path, groups: u16) {
-    let (here, addresses) = (Installation::empty(), free_addresses(3).unwrap());
-    let start = |server| start(&config(&here, server, &addresses, groups), Journal::default()).unwrap();
-    let (source, third) = (start(1), start(2));
-    for update in 0..UPDATES {
-        source.propose(vec![update]).wait().unwrap();
-        // Behind several leaders, a checkpoint waits until the copies have been compared.
-        std::thread::sleep(std::time::Duration::from_millis(30));
-    }
-    [source, third].into_iter().for_each(|node| node.stop().unwrap());
-    // After a restart, server 1 has only a snapshot of the first slots.
-    let (heir, source) = (start(0), start(1));
-    wait_until("server 0 notes that its state is inherited", || {
-        // An empty update adds nothing to the journal.
-        _ = heir.propose("").wait();
-        match groups {
-            1 => latest_snapshot(&here).is_some_and(|(_, inherited)| inherited.is_some()),
-            _ => inherited_notes(&here) > 0,
-        }
-    });
-    [heir, source].into_iter().for_each(|node| node.stop().unwrap());
-    here.record_data_of(&["0", "1"], to);
-}
-
 /// Starts servers 0 and 1 from a record, and asserts that both have every update. The socket stands in for server 2.
 fn continue_heir(here: &Installation, groups: u16) -> ([Node; 2], UdpSocket) {
     let addresses = free_addresses(3).unwrap();
@@ -204,32 +178,29 @@ fn continue_heir(here: &Installation, groups: u16) -> ([Node; 2], UdpSocket) {
     (nodes, stopped)
 }
 
+/// The releases that have noted an inherited state.
+fn with_heirs(name: &str) -> [PathBuf; 3] {
+    ["27fee3b", "83fbb67", "451f784"].map(|release| recorded::directory(release).join(name))
+}
+
 #[test]
-fn a_released_snapshot_passes_its_note_of_an_inherited_state_on_to_the_next() {
-    if let Ok(release) = std::env::var("RECORD_RELEASE") {
-        record_heir(&recorded::directory(&release).join("inherited"), 1);
-    }
-    for path in recorded::since("27fee3b", "inherited") {
+fn released_servers_continue_from_a_snapshot_with_a_note_of_an_inherited_state() {
+    for path in with_heirs("inherited") {
         let here = Installation::of(&path);
         let (recorded_slot, inherited) = latest_snapshot(&here).unwrap();
         assert!(inherited.is_some_and(|slot| (1..=recorded_slot).contains(&slot)), "{inherited:?}");
         let (nodes, _stopped) = continue_heir(&here, 1);
-        let (_, passed_on) = wait_for("server 0 takes a snapshot", || {
+        wait_until("server 0 takes a snapshot", || {
             _ = nodes[0].propose("").wait();
-            latest_snapshot(&here).filter(|&(slot, _)| slot > recorded_slot)
+            latest_snapshot(&here).is_some_and(|(slot, _)| slot > recorded_slot)
         });
-        // A later slot, if server 0 lagged and fetched the snapshot.
-        assert!(passed_on >= inherited, "{passed_on:?} after {inherited:?}");
         nodes.into_iter().for_each(|node| node.stop().unwrap());
     }
 }
 
 #[test]
 fn released_servers_that_merge_groups_continue_from_a_log_with_notes_of_an_inherited_state() {
-    if let Ok(release) = std::env::var("RECORD_RELEASE") {
-        record_heir(&recorded::directory(&release).join("inherited-merged"), 2);
-    }
-    for path in recorded::since("27fee3b", "inherited-merged") {
+    for path in with_heirs("inherited-merged") {
         let here = Installation::of(&path);
         assert!(inherited_notes(&here) > 0);
         let (nodes, _stopped) = continue_heir(&here, 2);
@@ -264,7 +235,7 @@ fn a_released_dispute_and_the_file_starts_outlast_a_start() {
     for path in recorded::since("83fbb67", "dispute") {
         let here = Installation::of(&path);
         let node = start(&config(&here, 0, &free_addresses(3).unwrap(), 1), Journal::default()).unwrap();
-        wait_until("the dispute is reported", || disputers(&node) == [ServerId(1)]);
+        wait_until("the dispute is reported", || disputers(&node).contains(&ServerId(1)));
         let [then, now] = [path.join("0/starts"), here.path("0/starts")];
         wait_until("this start is noted", || recorded::read(&now) != recorded::read(&then));
         node.stop().unwrap();

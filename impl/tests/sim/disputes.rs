@@ -16,7 +16,7 @@ pub(super) fn plan(seed: u64) -> Plan {
         clients: 3,
         clients_think: millis(50),
         reads_percent: 30,
-        snapshot_slots: 500,
+        snapshot_slots: [4, 16, 500][usize::try_from(seed % 3).unwrap()],
         keys: false,
         loss_percent: 3,
         faults_for: millis(1_000),

@@ -231,7 +231,7 @@ fn a_server_whose_background_sync_hangs_says_so_and_is_counted_as_down() {
     let leader = world.leader.expect("somebody leads");
     let hanging = (leader + 1) % 3;
     world.servers[hanging].hardware.borrow_mut().hangs_until = millis(9_500).0;
-    run_until(&mut world, 9_000);
+    run_until(&mut world, 7_000);
     let verdict = |server: usize| {
         let report = world.servers[server].process.as_ref().unwrap().report();
         report.unwrap().verdict().to_string()

@@ -4,13 +4,13 @@
 //! A variant withholds a fact from the handler, or ignores what it says. Most are mistakes that a release has made.
 
 mod applying;
+mod audit;
 mod cluster;
 mod exhaust;
 mod patience;
 mod reads;
 mod salvage;
 mod switch;
-mod versions;
 mod world;
 
 pub use world::{Decision, Mistake, Place, Run, RunStep, Sample, SearchResult, Task};
@@ -21,7 +21,7 @@ pub static DECISIONS: [Decision; 9] = [
     applying::DECISION,
     reads::DECISION,
     cluster::DECISION,
-    versions::DECISION,
+    audit::DECISION,
     cluster::LINEAGE,
     cluster::FENCING,
     salvage::DECISION,

@@ -101,9 +101,17 @@ fn replay_recorded(arguments: &Arguments, saved: Recorded) -> Result<Exit, Failu
             "only a trace within a scope has states as data; leave out --itf",
         ));
     }
-    let variant = arguments.variant.clone().or(saved.variant).filter(|_| !arguments.correct);
-    let run = Recorded::take(&saved.source, variant.as_deref())
-        .map_err(|what| Failure::new(Exit::Usage, format!("cannot replay: {what}")))?;
+    let variant = arguments.variant.clone().or(saved.variant.clone()).filter(|_| !arguments.correct);
+    let property = saved.property.clone();
+    let run = match saved.is_retired() {
+        true if variant == saved.variant => saved.reopened(),
+        true => {
+            Err("this build no longer has the model of that run, so it can only be read as it was saved"
+                .into())
+        }
+        false => Recorded::take(&saved.source, variant.as_deref()),
+    };
+    let run = run.map_err(|what| Failure::new(Exit::Usage, format!("cannot replay: {what}")))?;
     let exit = exit_of(run.why.is_some(), run.refused.is_some());
     if arguments.svg {
         return print(&run.svg()).map(|()| exit);
@@ -113,7 +121,7 @@ fn replay_recorded(arguments: &Arguments, saved: Recorded) -> Result<Exit, Failu
             "command": "replay",
             "ok": exit == Exit::Done,
             "variant": variant,
-            "property": if run.why.is_some() { &run.property } else { &saved.property },
+            "property": if run.why.is_some() { &run.property } else { &property },
             "fails_after_step": run.why.as_ref().map(|_| run.steps.len()),
             "why": run.why,
             "refused": run.refused,
@@ -122,12 +130,7 @@ fn replay_recorded(arguments: &Arguments, saved: Recorded) -> Result<Exit, Failu
         return print(&format!("{json}\n")).map(|()| exit);
     }
     let rules = variant.map_or("this build's rules".into(), |name| format!("variant {name}"));
-    print(&format!(
-        "'{}'\nby {rules}, {} steps\n\n{}\n",
-        called(&saved.property),
-        run.steps.len(),
-        run.setting
-    ))?;
+    print(&format!("'{}'\nby {rules}, {} steps\n\n{}\n", called(&property), run.steps.len(), run.setting))?;
     let mut waiting = arguments.step && std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     let mut known = HashMap::new();
     for (number, step) in (1..).zip(&run.steps) {

@@ -57,7 +57,7 @@ fn the_reports_keep_their_keys() {
         ("replay of a recorded run", "replay recorded.json --json", 10),
         ("simulate --timely-quorum", "simulate --timely-quorum --seed 7 --walks 2 --json", 0),
         ("decisions", "decisions --json", 0),
-        ("decisions, violated", "decisions --variant heir-is-witness --json", 10),
+        ("decisions, violated", "decisions --variant hung-leader-stays --json", 10),
         ("variants", "variants evicted-session-applied --json", 0),
         ("groups", "groups --json", 0),
         ("groups, violated", "groups --variant commits-early --json", 10),

@@ -5,13 +5,13 @@
 //! The handler sees slots, never bytes: those of a group's log, or the numbers of the updates in the merged order. A state machine may
 //! keep a *database* that outlives its server. If the server cannot vouch for that, the state machine is given no update and asked
 //! nothing until a snapshot has replaced it.
-//!
-//! Whatever leaves a copy passes one gate, [`Trust::vouches_for`], which reads only what is stored.
+//! The [audit](super::audit) says whether its results are right.
 
 use serde::{Deserialize, Serialize};
 
-use super::copies::{Copies, Dispute, Halt};
-use crate::{SessionId, Sessions, Slot};
+use super::audit::{Audit, Entry, Outvoted, Seat};
+use super::handover::Doubt;
+use crate::{ServerId, ServerSet, SessionId, Sessions, Slot};
 
 /// What a server stores about one state machine. The default adopts a database that names no origin, as a directory of an earlier
 /// release needs.
@@ -22,14 +22,36 @@ pub struct Trust {
     origin: Option<u64>,
     /// An origin that the database may have stored. A crash must not make that one foreign.
     offered: Option<u64>,
-    /// The snapshots up to here may be of a copy that was outvoted: this server's own, or the merged order's checkpoints.
+    /// The snapshots up to here are of a copy that was outvoted later. Its mistake may have been in its state before any result showed it.
     wrong_up_to: Slot,
     /// The state machine's version, and the slot after which the database's results are of that version.
     version: u32,
     version_since: Slot,
-    /// The [`Copies::inherited`] of a database or of a disputed hash, which may outlive the snapshot that says so.
-    inherited: Option<u64>,
+    /// The database has itself passed the verdicts up to here. A directory of 0.1.7 does not say.
+    audited_up_to: Option<Slot>,
+    /// This copy was overruled about this slot, and needs a snapshot that covers it. The log would not give the results of another version
+    /// or of the copy that the operator trusts, and a database that lost its results later would be held to its wrong report.
+    overruled_at: Option<Slot>,
+    /// See [`Seat::trusted_up_to`].
+    trusted_up_to: Option<Slot>,
+    /// The split that this copy has last seen, until it has seen the verdict.
+    split: Option<Doubt>,
     dispute: Option<Dispute>,
+}
+
+/// What 0.1.6 and 0.1.7 have stored of copies that differ. No verdict covers it, so only the operator ends it.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+struct Dispute {
+    with: ServerSet,
+    agreed: Slot,
+    hash: Option<u64>,
+    range: DisputedRange,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+struct DisputedRange {
+    to: Slot,
+    from: Slot,
 }
 
 /// Stands for whichever slot a copy has reached.
@@ -41,21 +63,14 @@ impl Trust {
         Self::default().discarded()
     }
 
-    /// The gate: whether this copy's state of a slot may leave it, as an answer, a result, a snapshot, a backup or a salvage.
-    #[inline]
+    /// Whether this copy's snapshot of a slot may go to a peer, or into a salvage.
     pub fn vouches_for(&self, slot: Slot) -> bool {
-        !(Slot(1)..=self.wrong_up_to).contains(&slot)
-            && self.dispute.as_ref().is_none_or(|it| slot.0 <= it.agreed)
+        !(Slot(1)..=self.wrong_up_to).contains(&slot) && self.dispute.is_none_or(|it| slot <= it.agreed)
     }
 
-    /// The dispute that this copy is in.
-    pub fn dispute(&self) -> Option<Dispute> {
-        self.dispute
-    }
-
-    /// The comparison with which a start begins.
-    pub fn copies(&self) -> Copies {
-        Copies::resume(self.dispute, self.inherited.unwrap_or(0))
+    /// The copies whose results differ, as long as nobody knows which is right.
+    pub fn dispute(&self) -> Option<Doubt> {
+        self.dispute.map(|it| Doubt { disputers: it.with, slot: it.range.to }).or(self.split)
     }
 
     /// The operator holds this copy to be right. Its database need not name its origin any more. `snapshot` is its latest.
@@ -66,6 +81,9 @@ impl Trust {
             origin: None,
             offered: self.origin.or(self.offered),
             wrong_up_to: self.wrong_up_to.min(Slot(snapshot.0.saturating_sub(1))),
+            audited_up_to: None,
+            overruled_at: None,
+            trusted_up_to: Some(LATEST),
             dispute: None,
             ..self
         }
@@ -75,7 +93,16 @@ impl Trust {
     #[must_use]
     pub fn discarded(self) -> Self {
         let database = if self.database == Database::Own { Database::Suspect } else { self.database };
-        Self { database, wrong_up_to: LATEST, dispute: None, ..self }
+        let overruled_at = self.dispute().map(|it| it.slot).or(self.overruled_at);
+        Self {
+            database,
+            overruled_at,
+            wrong_up_to: LATEST,
+            trusted_up_to: None,
+            split: None,
+            dispute: None,
+            ..self
+        }
     }
 
     /// Why a database that has updates is neither adopted nor replaced, if it is.
@@ -216,8 +243,9 @@ pub struct Applier {
     last_update: Slot,
     restored: Slot,
     lacks_state: bool,
-    /// A slot that the cluster is known to have reached.
+    /// A slot that the cluster is known to have reached, and whether the log ended there at some moment since the start.
     chosen: Slot,
+    knows_end: bool,
     refusal: Option<StopReason>,
     /// The origin that the database has yet to be given.
     unbound: Option<u64>,
@@ -225,13 +253,9 @@ pub struct Applier {
 
 /// What changes it.
 impl Applier {
-    /// `takes_snapshots` may be slow, and is called only for a database that is to be replaced. Without snapshots nothing could
-    /// replace that database, so it is adopted.
-    pub fn start(
-        directory: StoredTrust,
-        opened: MachineInfo,
-        takes_snapshots: impl FnOnce() -> bool,
-    ) -> Self {
+    /// `takes_snapshots` may be slow, and is called only for a state that is to be replaced. Without snapshots nothing could
+    /// replace that state, so it is adopted.
+    pub fn start(directory: StoredTrust, opened: MachineInfo, takes_snapshots: impl Fn() -> bool) -> Self {
         let (mut trust, on_disk) = (directory.trust, opened.applied.unwrap_or(Slot::NONE));
         let refusal = trust.refusal(directory, on_disk, opened.origin).filter(|_| on_disk > Slot::NONE);
         let is_older = directory.is_new && (trust.origin.is_none() || directory.made_by == MadeBy::Recover);
@@ -250,17 +274,14 @@ impl Applier {
                     .get_or_insert(u64::from(directory.owner) << u32::BITS | directory.random >> u32::BITS);
                 trust.origin = opened.origin.filter(|_| on_disk > Slot::NONE);
             }
-            let is_upgraded = opened.applied.is_some() && trust.version != opened.version;
-            if is_upgraded {
+            if opened.applied.is_some() && trust.version != opened.version {
                 (trust.version, trust.version_since) = (opened.version, on_disk);
             }
-            if let Some(Dispute { range, hash, .. }) = &mut trust.dispute {
-                hash.take_if(|_| is_upgraded || on_disk.max(directory.snapshot).0 < range.to);
-            }
+            trust.audited_up_to = opened.applied.map(|it| trust.audited_up_to.unwrap_or(it).min(it));
         } else if refusal == Some(StopReason::NotEmpty) {
             trust.database = Database::Foreign;
         }
-        trust.inherited.take_if(|_| on_disk.max(directory.snapshot) == Slot::NONE);
+        trust.overruled_at.take_if(|_| !takes_snapshots());
         trust.wrong_up_to = trust.wrong_up_to.min(directory.snapshot);
         let is_snapshot_wrong = Slot::NONE < directory.snapshot && directory.snapshot == trust.wrong_up_to;
         Self {
@@ -269,27 +290,11 @@ impl Applier {
             position: None,
             last_update: Slot::NONE,
             restored: Slot::NONE,
-            lacks_state: trust.database != Database::Own || is_snapshot_wrong,
+            lacks_state: trust.database != Database::Own || is_snapshot_wrong || trust.overruled_at.is_some(),
             chosen: directory.committed,
+            knows_end: false,
             refusal,
             unbound: opened.applied.and(trust.offered.or(trust.origin)),
-        }
-    }
-
-    /// For the merged order, right after a start from `directory`. Any executor may have written a checkpoint before its mistake
-    /// showed, so a discarded database is replaced only by a checkpoint after [the latest](Self::on_latest_checkpoint).
-    #[must_use]
-    pub fn with_checkpoints(mut self, directory: StoredTrust) -> Self {
-        if self.lacks_state {
-            self.trust.wrong_up_to = directory.trust.wrong_up_to;
-        }
-        self
-    }
-
-    /// At some moment since the start, this was the latest checkpoint of the merged order.
-    pub fn on_latest_checkpoint(&mut self, slot: Slot) {
-        if self.lacks_state && self.trust.wrong_up_to == LATEST {
-            self.trust.wrong_up_to = slot;
         }
     }
 
@@ -327,47 +332,72 @@ impl Applier {
         is_news
     }
 
-    /// The caller has taken [what it was to](Self::plan_restore) from a snapshot.
+    /// The caller has taken [what it was to](Self::plan_restore) from a snapshot. If that was nothing although the state machine lacks
+    /// the snapshot's slots, the state machine needs another snapshot.
     pub fn on_snapshot(&mut self, slot: Slot, last_update: Slot) {
         match self.plan_restore(slot, last_update) {
-            RestorePlan::Nothing => return,
+            RestorePlan::Nothing => return self.lacks_state |= !self.has_passed(slot),
             RestorePlan::Head => {}
             RestorePlan::All => {
-                (self.trust.database, self.lacks_state) = (Database::Own, false);
+                (self.trust.database, self.trust.overruled_at, self.lacks_state) =
+                    (Database::Own, None, false);
                 self.trust.version_since = self.trust.version_since.min(slot);
+                self.trust.audited_up_to = self.on_disk.map(|_| slot);
                 self.on_disk = self.on_disk.map(|_| Slot::NONE);
             }
         }
+        self.trust.split.take_if(|it| it.slot <= slot);
         (self.position, self.restored, self.last_update) = (Some(slot), slot, last_update);
+    }
+
+    /// The merged order is trimmed up to a checkpoint with this copy's last update. Entries of the audit have no slot there, so this copy
+    /// may have missed the verdict on its results, and then needs the checkpoint's state.
+    pub fn on_trimmed(&mut self, audit: &Audit, checkpoint: Slot) {
+        if self.position == Some(checkpoint) && !audit.confirms(checkpoint) {
+            (self.position, self.lacks_state) = (None, true);
+        }
     }
 
     /// At some moment since the start, no slot after this one was chosen. Tell it before any later update.
     pub fn on_log_end(&mut self, end: Slot) {
-        self.chosen = self.chosen.max(end);
+        (self.chosen, self.knows_end) = (self.chosen.max(end), true);
         if self.on_disk() > end && self.refusal.is_none() {
             self.trust.database = Database::Ahead(self.on_disk());
             self.refusal = Some(StopReason::Ahead(self.on_disk()));
         }
     }
 
-    /// Takes what the comparison says now.
-    pub fn on_compared(&mut self, copies: &Copies) {
-        let outlives = self.on_disk.is_some() || copies.dispute().is_some();
-        self.trust.inherited = Some(copies.inherited()).filter(|&slot| slot > 0 && outlives);
-        self.trust.dispute = copies.dispute();
+    /// Gives the audit its next entry. The server must stop if that outvotes this copy.
+    pub fn on_entry(&mut self, audit: &mut Audit, me: ServerId, entry: Entry) -> Option<Outvoted> {
+        let is_trusted = self.trust.trusted_up_to > Some(audit.settled());
+        let outvoted = audit.on_entry(me, entry).filter(|_| !is_trusted);
+        self.trust.split.take_if(|it| audit.confirms(it.slot));
+        self.trust.split =
+            self.trust.split.or(audit.split().map(|(disputers, slot)| Doubt { disputers, slot }));
+        if let Some(Outvoted { point, own, verdict, .. }) = outvoted {
+            (self.trust, self.lacks_state) = (self.trust.discarded(), true);
+            let needs_snapshot = self.on_disk.is_some() || own.version != verdict.version;
+            self.trust.overruled_at = self.trust.overruled_at.or(needs_snapshot.then_some(point));
+        }
+        outvoted
     }
 
-    /// The comparison has halted this copy. An undecided one stays in its dispute.
-    pub fn on_halt(&mut self, halt: Halt) {
-        if halt == Halt::Outvoted {
-            self.trust = self.trust.discarded();
+    /// The state after an update is frozen. If that is the [awaited snapshot](Self::awaits_snapshot), the operator's word ends there.
+    pub fn on_frozen(&mut self, last_update: Slot) {
+        if self.awaits_snapshot() {
+            self.trust.trusted_up_to = Some(last_update);
         }
+    }
+
+    /// The audit has confirmed this copy's state of a slot. Tell it before a snapshot of that state is stored.
+    pub fn on_confirmed(&mut self, slot: Slot) {
+        self.trust.audited_up_to = self.trust.audited_up_to.map(|it| it.max(slot));
     }
 }
 
 /// What it allows.
 impl Applier {
-    /// What the server must store, before it calls the state machine, logs a value, sends a hash or stops.
+    /// What the server must store, before it calls the state machine, logs a value, writes a snapshot or stops.
     pub fn trust(&self) -> Trust {
         self.trust
     }
@@ -388,29 +418,40 @@ impl Applier {
         self.lacks_state || self.refusal.is_some()
     }
 
-    /// The least slot of a snapshot that a peer is to be asked for, if one is needed. A database that is ahead of the whole cluster
-    /// is thus refused, and not overwritten.
+    /// The least slot of a snapshot that a peer is to be asked for, if one is needed.
     pub fn wanted_snapshot(&self) -> Option<Slot> {
+        let least = self.least_snapshot();
         (self.lacks_state && self.refusal.is_none())
-            .then(|| self.on_disk().max(Slot(self.trust.wrong_up_to.0.saturating_add(1))))
+            .then(|| if self.needs_log_end() { least.max(self.on_disk()) } else { least })
     }
 
-    /// Whether the database waits to be replaced, and may yet turn out to be [ahead of the cluster](Self::on_log_end).
+    fn least_snapshot(&self) -> Slot {
+        Slot(self.trust.wrong_up_to.0.saturating_add(1)).max(self.trust.overruled_at.unwrap_or_default())
+    }
+
+    /// Whether the database may yet turn out to be [ahead of the cluster](Self::on_log_end).
     pub fn needs_log_end(&self) -> bool {
-        self.lacks_state && self.on_disk() > self.chosen
+        self.on_disk() > self.chosen.max(self.position())
     }
 
-    /// Whether a start goes on from the snapshot on this server's disk. A disputed snapshot will do, since the dispute goes on too.
-    pub fn resumes_from(&self, slot: Slot) -> bool {
-        slot > self.trust.wrong_up_to && !self.may_be_ahead_of(slot)
+    /// Whether the operator has trusted this copy, and it is time for the snapshot from which the others are rebuilt.
+    pub fn awaits_snapshot(&self) -> bool {
+        self.has_open_word() && self.knows_end && self.position() >= self.chosen
     }
 
-    /// Whether another copy's snapshot may come in. It must not replace a disputed state, which may be the only right one.
+    /// Whether the operator has trusted this copy, and that still holds for every new update.
+    pub fn has_open_word(&self) -> bool {
+        self.trust.trusted_up_to == Some(LATEST)
+    }
+
+    /// This copy's place in the audit.
+    pub fn seat(&self, me: ServerId, among: ServerSet) -> Seat {
+        Seat { me, among, trusted_up_to: self.trust.trusted_up_to.unwrap_or_default() }
+    }
+
+    /// Whether another copy's snapshot may come in. A database that is ahead of the whole cluster is to be refused, and not overwritten.
     pub fn admits(&self, slot: Slot) -> bool {
-        let in_database = self.on_disk.map_or(Slot::NONE, |at_start| at_start.max(self.position()));
-        let is_at_stake =
-            |it: Dispute| slot.0 > it.agreed && (it.hash.is_some() || in_database.0 > it.agreed);
-        !self.may_be_ahead_of(slot) && !self.trust.dispute.is_some_and(is_at_stake)
+        !self.may_be_ahead_of(slot) && self.trust.dispute.is_none() && self.trust.overruled_at <= Some(slot)
     }
 
     fn may_be_ahead_of(&self, slot: Slot) -> bool {
@@ -423,22 +464,19 @@ impl Applier {
         self.position() >= slot
     }
 
-    /// What to take from the snapshot up to `slot`.
+    /// What to take from the snapshot up to `slot`. A database that skipped to the head would skip the verdicts on its results.
     pub fn plan_restore(&self, slot: Slot, last_update: Slot) -> RestorePlan {
-        let is_too_old = self.position >= Some(slot) || self.lacks_state && !self.resumes_from(slot);
+        let is_too_old = self.position >= Some(slot) || self.lacks_state && slot < self.least_snapshot();
+        let in_database = self.on_disk().min(self.trust.audited_up_to.unwrap_or_default());
         if self.refusal.is_some() || is_too_old {
             RestorePlan::Nothing
-        } else if !self.lacks_state && self.on_disk() > Slot::NONE && self.on_disk() >= last_update {
+        } else if !self.lacks_state && self.on_disk() > Slot::NONE && in_database >= last_update {
             RestorePlan::Head
+        } else if self.may_be_ahead_of(slot) {
+            RestorePlan::Nothing
         } else {
             RestorePlan::All
         }
-    }
-
-    /// Whether a group's running hash goes on from that of a snapshot, whose state up to `inherited` is a peer's. If not, the hash is
-    /// void: a disputed database that keeps its state would pass off the peer's results as its own.
-    pub fn adopts_hash(&self, plan: RestorePlan, slot: Slot, inherited: u64) -> bool {
-        plan == RestorePlan::All || inherited < slot.0 || self.trust.vouches_for(slot)
     }
 
     /// Whether the state is that of [`Self::position`]. A database that is ahead of it may yet turn out to be another cluster's.
@@ -447,10 +485,22 @@ impl Applier {
         !self.lacks_state() && self.position() >= self.on_disk()
     }
 
-    /// Whether this copy answers nothing, however far it applies the log.
+    /// Whether this copy answers nothing, although others may.
+    #[inline]
+    pub fn is_unfit(&self) -> bool {
+        self.lacks_state() || self.trust.dispute.is_some()
+    }
+
+    /// Whether no copy answers, and no update is to be accepted.
+    #[inline]
+    pub fn is_split(&self) -> bool {
+        self.trust.split.is_some()
+    }
+
+    /// Whether this copy answers nothing for either reason.
     #[inline]
     pub fn is_in_doubt(&self) -> bool {
-        self.lacks_state() || !self.trust.vouches_for(LATEST)
+        self.is_unfit() || self.is_split()
     }
 
     /// Whether anything that rests on the present state may leave this copy.
@@ -530,44 +580,5 @@ impl Trim {
     /// The offset before which no executor needs the stream.
     pub fn offset(self) -> u64 {
         self.0[1]
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::ServerId;
-    use crate::integrity::copies::{Claim, Range};
-
-    #[test]
-    fn no_snapshot_of_a_peer_replaces_a_disputed_state() {
-        let mut applier = Applier::start(StoredTrust::default(), MachineInfo::default(), || true);
-        let mut copies = Copies::default();
-        copies.set_others([1, 2].map(ServerId).into_iter().collect());
-        for (peer, hash, admits) in [(1, 6, false), (2, 7, true)] {
-            let claims = [(ServerId(peer), Claim { hash, inherited: 0 })].into();
-            copies.compare(Range { from: 0, to: 64 }, 7, &claims);
-            applier.on_compared(&copies);
-            assert_eq!(applier.admits(Slot(100)), admits);
-        }
-    }
-
-    #[test]
-    fn a_discarded_database_is_replaced_by_no_checkpoint_from_before_its_start() {
-        let replacing = |trust, latest: Option<u64>| {
-            let opened = MachineInfo { applied: Some(Slot(9)), ..MachineInfo::default() };
-            let directory =
-                StoredTrust { trust, is_new: true, made_by: MadeBy::Recover, ..StoredTrust::default() };
-            let mut applier = Applier::start(directory, opened, || true).with_checkpoints(directory);
-            latest.into_iter().for_each(|slot| applier.on_latest_checkpoint(Slot(slot)));
-            [12, 13].map(|slot| applier.plan_restore(Slot(slot), Slot(slot)) == RestorePlan::All)
-        };
-        assert_eq!(replacing(Trust::default().discarded(), None), [false, false]);
-        assert_eq!(replacing(Trust::default().discarded(), Some(12)), [false, true]);
-        assert_eq!(
-            replacing(Trust::default(), Some(12)),
-            [true, true],
-            "it is only older than its directory"
-        );
     }
 }

@@ -17,13 +17,13 @@ Examples:
   leasehold resolve --config 0.toml --trust 1    server 0 discards its state, and will rebuild it
   leasehold resolve --config 1.toml --trust 1    server 1 keeps its state
 
-Two servers whose results differ answer nothing until a further copy shows which is right, so first start or replace
-the servers that are down. If `leasehold status` still names the dispute, find out which copy is right. Stop the servers
-that it names, run this command for each with the same --trust, and start them again. The state of the others is then
-overwritten, so copy it first. Logs and votes are kept.
+While results differ, no server answers until a majority agrees, so first start or replace the servers that are down.
+If `leasehold status` still names the dispute, find out which copy is right. Stop the servers that it names, run this
+command for each with the same --trust, and start them again. The state of the others is then overwritten, so copy it
+first. Logs and votes are kept.
 
 A trusted server that is in no dispute believes a state that it had discarded, and a database that no longer names its
-origin.";
+origin. It also takes one snapshot that no majority has confirmed, from which the others can be rebuilt.";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
@@ -60,7 +60,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         Resolved::Discarded => {
             ("discarded", "discards its disputed state, and rebuilds it after its next start")
         }
-        _ => ("unchanged", "has recorded no dispute. Nothing was changed"),
+        _ => ("unchanged", "has recorded nothing that this would end. Nothing was changed"),
     };
     if arguments.json {
         print(&json!({"schema": JSON_SCHEMA, "command": "resolve", "server": server, "state": state}))?;

@@ -10,7 +10,7 @@ pub enum NodeError {
     OutcomeUnknown,
     /// The node stopped before answering the query.
     Stopped,
-    /// The update has the 28 bytes of the servers' own marker.
+    /// The update is one that only servers may write.
     Marker,
     /// The group is removed; or a fresh read has found no copy of it at this server.
     Removed,

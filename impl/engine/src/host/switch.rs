@@ -1,13 +1,9 @@
-//! A group's [switch](spec::internal::switch): how far the log has come, and this server's proposal.
+//! A group's [switch](spec::internal::switch): how far the log has come.
 
 use spec::internal::switch::Stage;
-use spec::{Command, LocalTime, Outcome, RequestId};
-use tokio::sync::oneshot::{self, error::TryRecvError};
 
-use super::chain::{Provenance, marked_version, marker};
-use super::local_proposals::LocalProposals;
-use super::switch_marker::{OF_PROGRAM, OF_STORE, is_switch};
-use super::{Applied, NodeError};
+use super::markers::{OF_PROGRAM, OF_STORE, is_switch, marked_version, marker};
+use super::provenance::Provenance;
 use crate::payload::Payload;
 use crate::storage::snapshot::Content;
 
@@ -18,15 +14,12 @@ pub(crate) struct Switch {
     pub(crate) stage: Stage,
     /// Whether this server's updates wait for the switch.
     pub(super) holds_updates: bool,
-    /// The switch has a session of its own, because the updates that wait may have taken all others.
-    proposals: LocalProposals,
-    result: Option<oneshot::Receiver<Result<Applied, NodeError>>>,
 }
 
 impl Switch {
-    pub(super) fn new(proposals: LocalProposals, is_store: bool) -> Self {
+    pub(super) fn new(is_store: bool) -> Self {
         let version = if is_store { OF_STORE } else { OF_PROGRAM };
-        Self { version, stage: Stage::Unused, holds_updates: true, proposals, result: None }
+        Self { version, stage: Stage::Unused, holds_updates: true }
     }
 
     #[inline]
@@ -50,24 +43,7 @@ impl Switch {
         (self.stage, self.holds_updates) = (self.stage.max(stage), false);
     }
 
-    /// Proposes the switch, unless that is in flight.
-    pub(super) fn propose(&mut self) {
-        if self.result.as_mut().is_none_or(|result| result.try_recv() != Err(TryRecvError::Empty)) {
-            let (done, result) = oneshot::channel();
-            self.proposals.push(marker(self.version), done);
-            self.result = Some(result);
-        }
-    }
-
-    pub(super) fn take_command(&mut self, now: LocalTime) -> Option<Command<Payload>> {
-        self.next().and_then(|_| self.proposals.take(now, false))
-    }
-
-    pub(super) fn next(&self) -> Option<LocalTime> {
-        self.proposals.next(false).filter(|_| self.stage != Stage::Switched)
-    }
-
-    pub(super) fn on_outcome(&mut self, request: RequestId, outcome: Outcome, now: LocalTime) {
-        self.proposals.on_outcome(request, outcome, None, now);
+    pub(super) fn marker(&self) -> Payload {
+        marker(self.version)
     }
 }

@@ -5,8 +5,8 @@ use std::io;
 use spec::{ConfigError, Slot};
 
 use super::peers::fencing::FencedOff;
+use crate::audit::Diverged;
 use crate::error::{Error, ErrorKind};
-use crate::host::Diverged;
 use crate::reason::Reason;
 use crate::state_machine::NotASnapshot;
 use crate::storage::StorageError;

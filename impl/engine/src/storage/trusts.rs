@@ -36,44 +36,45 @@ impl Trusts {
         self.stored.get(&group).copied().unwrap_or(self.otherwise)
     }
 
-    /// The servers with which any of the state machines is in a dispute.
+    /// The servers whose results are disputed, in any of the state machines.
     #[must_use]
     pub fn disputers(&self) -> ServerSet {
         self.stored
             .values()
             .filter_map(Trust::dispute)
-            .map(|it| it.with)
+            .map(|it| it.disputers)
             .fold(ServerSet::EMPTY, ServerSet::union)
     }
 
-    /// The text of the file after a change of every record. If the file was damaged, these `groups` get one.
+    /// The text of the file after a change of every record, and of the default for these `groups`.
     pub(crate) fn changed(
         &self,
         groups: impl Iterator<Item = u16>,
         mut change: impl FnMut(Option<u16>, Trust) -> Trust,
     ) -> String {
-        let lost = groups.map(Some).chain([None]).filter(|_| self.otherwise != Trust::default());
-        text(&self.stored.keys().copied().chain(lost).map(|it| (it, change(it, self.get(it)))).collect())
+        let merged = (self.otherwise != Trust::default()).then_some(None);
+        let all = self.stored.keys().copied().chain(groups.map(Some)).chain(merged);
+        text(&all.map(|it| (it, change(it, self.get(it)))).collect())
     }
 
-    /// Stores a change. On a full disk the next call tries again: the log cannot grow meanwhile either.
+    /// Stores a change, and returns whether it is stored. On a full disk the next call tries again: the log cannot grow meanwhile either.
     pub(crate) fn store(
         &mut self,
         group: Option<u16>,
         trust: Trust,
         storage: &mut impl Storage,
-    ) -> Result<(), StorageError> {
+    ) -> Result<bool, StorageError> {
         if self.get(group) == trust {
-            return Ok(());
+            return Ok(true);
         }
         let mut next = self.stored.clone();
         next.insert(group, trust);
         match storage.note_trust(&text(&next)) {
             Ok(()) => self.stored = next,
-            Err(StorageError::Full(_)) => {}
+            Err(StorageError::Full(_)) => return Ok(false),
             Err(error) => return Err(error),
         }
-        Ok(())
+        Ok(true)
     }
 }
 
@@ -91,9 +92,9 @@ mod tests {
 
     #[test]
     fn a_dispute_keeps_its_format() {
-        let file = "[group-0]\ndatabase = \"own\"\noffered = 7\nwrong_up_to = 0\nversion = 0\nversion_since = 0\ninherited = 5\n\n\
+        let file = "[group-0]\ndatabase = \"own\"\noffered = 7\nwrong_up_to = 0\nversion = 0\nversion_since = 0\n\n\
                     [group-0.dispute]\nwith = 2\nagreed = 64\nhash = 9\n\n[group-0.dispute.range]\nto = 128\nfrom = 0\n";
-        let read = Trusts::parse(file);
+        let read = Trusts::parse(&file.replace("since = 0\n", "since = 0\ninherited = 5\n"));
         assert_eq!((&*text(&read.stored), read.disputers()), (file, [ServerId(1)].into_iter().collect()));
     }
 

@@ -4,6 +4,7 @@ use std::any::Any;
 use std::io::{BufReader, Read as _};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use leasehold_engine::audit;
 use leasehold_engine::failure::Failure;
 use leasehold_engine::freshness::Era;
 use leasehold_engine::host::{Done, NodeError, Taken, frozen_state};
@@ -13,7 +14,6 @@ use leasehold_engine::storage::snapshot::Content;
 use spec::{LocalTime, ServerId, Slot};
 
 use super::entry::{Position, Reply};
-use super::hashes;
 use super::reads::Read;
 use super::stream::Checkpoint;
 
@@ -54,6 +54,7 @@ pub(super) enum Outcome {
     Load(Position, Box<dyn FnOnce() -> Result<State, NotASnapshot> + Send>),
     Restored(Position, Option<State>),
     Time(Option<Vec<u8>>),
+    Backup(Box<(Done<Taken>, Taken)>),
 }
 
 impl Call {
@@ -101,8 +102,7 @@ impl Call {
             Self::Own(OwnRead::Backup(done), slot) => {
                 let mut head = Content::default();
                 head.protocol.slot = slot;
-                drop(done.send(Ok(frozen_state(machine).map(|state| (head, state)))));
-                Outcome::Told
+                Outcome::Backup(Box::new((done, frozen_state(machine).map(|state| (head, state)))))
             }
             Self::Own(OwnRead::Fresh(_), _) => unreachable!("the executor answers it"),
             Self::Snapshot => Outcome::Frozen(frozen_state(machine)),
@@ -117,7 +117,7 @@ impl Call {
 }
 
 fn hashed(slot: Slot, update: &Payload, result: Option<Vec<u8>>, is_comparable: bool) -> Outcome {
-    let hash = result.as_ref().filter(|_| is_comparable).map(|it| hashes::of_update(slot, &update.0, it));
+    let hash = result.as_ref().filter(|_| is_comparable).map(|it| audit::hash(slot, &update.0, it));
     Outcome::Result(result.map(Payload::from), hash)
 }
 

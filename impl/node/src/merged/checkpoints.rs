@@ -3,24 +3,19 @@
 
 use std::io;
 
-use leasehold_engine::clock::millis;
 use leasehold_engine::server::SnapshotPolicy;
-use leasehold_engine::state_machine::Frozen;
 use leasehold_engine::wire::GROUP;
-use spec::internal::apply::Trust;
-use spec::internal::copies::Copies;
-use spec::{LocalTime, ServerId, Slot, Span};
+use spec::internal::audit::Need;
+use spec::{ServerId, Slot};
 use tokio::sync::oneshot::Receiver;
 use tokio::sync::oneshot::error::TryRecvError;
 
 use super::background::{self, Spawn};
 use super::entry::{Entry, Position, Reply, UploadId, encode};
-use super::executor::Executor;
+use super::executor::{Executor, Snapshot};
 use super::request::{Groups, Request};
 use super::stream::{Checkpoint, PART_BYTES_MAX, Stream};
 
-/// The least time that the others have to answer, however fast updates come.
-const CONFIRM_WITHIN: Span = millis(1_000);
 /// A checkpoint waits for updates of so many times its size, which bounds its share of the network.
 const UPDATES_PER_STATE: u64 = 2;
 /// Checkpoints come so many times as often as a group's snapshots, which hold all that no checkpoint covers.
@@ -28,13 +23,9 @@ const PER_SNAPSHOT: u64 = 4;
 
 enum Upload {
     /// With the claim under which it began.
-    Taking((ServerId, u64), Receiver<(Position, Frozen)>),
+    Taking((ServerId, u64), Receiver<Snapshot>),
     Serialising(UploadId, Receiver<io::Result<Vec<u8>>>),
-    Confirming {
-        id: UploadId,
-        snapshot: Vec<u8>,
-        since: LocalTime,
-    },
+    Confirming(UploadId, Vec<u8>),
     /// `sent` includes the part in flight.
     Sending {
         id: UploadId,
@@ -64,15 +55,21 @@ impl Checkpoints {
         match self.upload {
             Some(Upload::Taking(..)) => executor.is_between_batches(),
             Some(Upload::Serialising(..) | Upload::Sending { .. }) => true,
-            Some(Upload::Confirming { .. }) | None => false,
+            Some(Upload::Confirming(..)) | None => false,
         }
     }
 
-    /// The position of one that is yet to be confirmed.
-    pub(super) fn unconfirmed(&self) -> Option<u64> {
-        match self.upload.as_ref()? {
-            Upload::Serialising(id, _) | Upload::Confirming { id, .. } => Some(id.position.applied),
-            Upload::Taking(..) | Upload::Sending { .. } => None,
+    /// Executors that are gone for good must not fill the others' disks. So a checkpoint is overdue once a group's whole snapshot
+    /// interval has piled up behind it, or an executor needs it.
+    pub(super) fn need(&self, executor: &Executor) -> Need {
+        let Some(Upload::Serialising(id, _) | Upload::Confirming(id, _)) = &self.upload else {
+            return Need::Routine;
+        };
+        let behind = || executor.position().bytes().saturating_sub(id.position.bytes());
+        match executor.confirms(Slot(id.position.applied)) {
+            true => Need::Routine,
+            false if self.is_wanted || behind() > self.policy.bytes => Need::Overdue,
+            false => Need::Waiting,
         }
     }
 
@@ -95,66 +92,38 @@ impl Checkpoints {
         self.upload = Some(Upload::Taking(claim, executor.take_snapshot()));
     }
 
-    /// Begins to send a checkpoint that is confirmed. Returns an alarm if it does so without that.
-    ///
-    /// Executors that are gone for good must not fill the others' disks. So one that is not disputed waits only until a group's whole
-    /// snapshot interval has piled up behind it, or an executor needs it.
-    pub(super) fn release(
-        &mut self,
-        server: &mut dyn Groups,
-        executor: &Executor,
-        copies: &Copies,
-        now: LocalTime,
-    ) -> Option<String> {
-        let Some(Upload::Confirming { id, snapshot, since }) = &mut self.upload else { return None };
-        let behind = executor.position().bytes().saturating_sub(id.position.bytes());
-        let slot = id.position.applied;
-        let is_overdue = (self.is_wanted || behind > self.policy.bytes) && now >= *since + CONFIRM_WITHIN;
-        if !executor.applier.trust().vouches_for(Slot(slot)) || !(copies.confirm(slot) || is_overdue) {
-            return None;
+    /// Begins to send a checkpoint that is confirmed. If this executor has restored a later one meanwhile, the group refuses it.
+    pub(super) fn release(&mut self, server: &mut dyn Groups, executor: &Executor) {
+        if let Some(Upload::Confirming(id, snapshot)) = &mut self.upload
+            && executor.confirms(Slot(id.position.applied))
+        {
+            self.upload = Some(send_part(server, id.clone(), std::mem::take(snapshot), 0));
         }
-        let alarm = (!copies.confirm(slot)).then(|| {
-            format!(
-                "no majority of the executors has confirmed the checkpoint of slot {slot}. It is used all the same, because an executor \
-                 waits for it, or the updates after it pile up. Are the others down, far behind, or of another version? Remove those that are gone"
-            )
-        });
-        self.upload = Some(send_part(server, id.clone(), std::mem::take(snapshot), 0));
-        alarm
     }
 
     /// Frees a checkpoint that waits, because another executor is the primary.
     pub(super) fn abandon(&mut self, spawn: Spawn<'_>) {
-        if let Some(upload) = self.upload.take_if(|it| matches!(it, Upload::Confirming { .. })) {
+        if let Some(upload) = self.upload.take_if(|it| matches!(it, Upload::Confirming(..))) {
             self.tried = Position::default();
             background::discard(spawn, upload);
         }
     }
 
-    /// Takes the next step, if that is due. A part that is refused ends the upload: another executor is the primary. So does a
-    /// dispute.
-    pub(super) fn advance(
-        &mut self,
-        server: &mut dyn Groups,
-        trust: &Trust,
-        spawn: Spawn<'_>,
-        now: LocalTime,
-    ) -> io::Result<()> {
+    /// Takes the next step, if that is due. A part that is refused ends the upload: another executor is the primary.
+    pub(super) fn advance(&mut self, server: &mut dyn Groups, spawn: Spawn<'_>) -> io::Result<()> {
         self.upload = match self.upload.take() {
-            waiting @ (None | Some(Upload::Confirming { .. })) => waiting,
-            Some(Upload::Taking((server, claim), mut taken)) => match taken.try_recv() {
-                Ok((position, frozen)) => {
-                    let snapshot = background::run(spawn, || {
-                        let mut bytes = Vec::new();
-                        frozen(&mut bytes).map(|()| bytes)
-                    });
-                    Some(Upload::Serialising(UploadId { server, claim, position }, snapshot))
+            waiting @ (None | Some(Upload::Confirming(..))) => waiting,
+            Some(Upload::Taking((primary, claim), mut taken)) => match taken.try_recv() {
+                Ok((position, audit, frozen)) => {
+                    let mut bytes = if server.is_switched() { Checkpoint::head(&audit) } else { Vec::new() };
+                    let snapshot = background::run(spawn, || frozen(&mut bytes).map(|()| bytes));
+                    Some(Upload::Serialising(UploadId { server: primary, claim, position }, snapshot))
                 }
-                Err(TryRecvError::Empty) => Some(Upload::Taking((server, claim), taken)),
+                Err(TryRecvError::Empty) => Some(Upload::Taking((primary, claim), taken)),
                 Err(TryRecvError::Closed) => None,
             },
             Some(Upload::Serialising(id, mut snapshot)) => match snapshot.try_recv() {
-                Ok(snapshot) => Some(Upload::Confirming { id, snapshot: snapshot?, since: now }),
+                Ok(snapshot) => Some(Upload::Confirming(id, snapshot?)),
                 Err(TryRecvError::Empty) => Some(Upload::Serialising(id, snapshot)),
                 Err(TryRecvError::Closed) => {
                     return Err(io::Error::other(
@@ -164,9 +133,7 @@ impl Checkpoints {
             },
             Some(Upload::Sending { id, snapshot, sent, mut request }) => match request.take_reply() {
                 None => Some(Upload::Sending { id, snapshot, sent, request }),
-                Some(Ok(Reply::Accepted))
-                    if sent < snapshot.len() && trust.vouches_for(Slot(id.position.applied)) =>
-                {
+                Some(Ok(Reply::Accepted)) if sent < snapshot.len() => {
                     Some(send_part(server, id, snapshot, sent))
                 }
                 Some(_) => {

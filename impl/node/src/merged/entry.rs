@@ -6,7 +6,7 @@ use std::time::Duration;
 use leasehold_engine::payload::Payload;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-pub(super) use spec::internal::copies::Range;
+use spec::internal::audit;
 use spec::{ServerId, Slot};
 
 /// Begins every entry, question, reply and snapshot. Its last byte is the format's version.
@@ -32,13 +32,15 @@ pub(super) enum Entry {
     Part { upload: UploadId, offset: u64, bytes: Payload, is_last: bool },
     /// Changes no group's state, and has the result of bytes that are no entry: release 0.1.3 takes it for that.
     Note(Note),
-    /// Likewise, from an executor whose state up to this slot is another's. Earlier releases do not count its hash.
+    /// Likewise, from 0.1.7.
     InheritedNote(Note, u64),
     /// Likewise. An executor lacks a state, and no checkpoint will do.
     CheckpointWanted,
+    /// An entry of the executors' audit, in the first group and after its switch. It takes the group's next turn.
+    Audit(audit::Entry),
 }
 
-/// What a server tells the executors, for their comparison.
+/// A server tells the others whether it executes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct Note {
     pub(super) server: ServerId,
@@ -46,10 +48,11 @@ pub(super) struct Note {
     pub(super) version: Option<Version>,
     /// Whether it has started, or has missed notes.
     pub(super) greets: bool,
-    pub(super) hash: Option<(Range, u64)>,
+    /// Two positions and a hash from 0.1.7, which are ignored.
+    pub(super) hash: Option<(u64, u64, u64)>,
 }
 
-/// A machine's version, and how many updates it had at its start. Only 0.1.4 reads the latter.
+/// A machine's version, and how many updates it had at its start. Only earlier releases read these.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct Version {
     pub(super) number: u32,

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_engine::freshness::Publisher;
-use leasehold_engine::host::{NodeError, QueryOrder};
+use leasehold_engine::host::{Done, NodeError, QueryOrder, Taken};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::state_machine::{Frozen, NotASnapshot};
 use spec::internal::apply::{Applier, MachineInfo, RestorePlan, Step, StoredTrust};
+use spec::internal::audit::{Audit, Outvoted};
 use spec::internal::slow_reads::SlowReads;
 use spec::merge::{Merge, Turns};
 use spec::{LocalTime, ServerId, Slot};
@@ -18,7 +19,6 @@ use tokio::sync::oneshot::{self, Receiver, Sender};
 use super::background::{self, Job, Spawn};
 use super::call::{Call, Outcome, OwnRead, State};
 use super::entry::{Entry, Execution, Position, Reply, Turn};
-use super::hashes::Hashes;
 use super::reads::{Read, Reads};
 use super::results::Results;
 use super::stream::{Checkpoint, Stream};
@@ -31,7 +31,11 @@ struct Waits {
     executed: u128,
 }
 
+/// The state for a checkpoint.
+pub(super) type Snapshot = (Position, Audit, Frozen);
+
 pub(super) struct Executor {
+    pub(super) me: ServerId,
     turns: Turns,
     /// Where each group's stream goes on.
     offsets: Vec<u64>,
@@ -42,19 +46,25 @@ pub(super) struct Executor {
     pub(super) publisher: Option<Publisher>,
     /// A round that had not begun at some moment since the start, until it is reached.
     end_round: Option<u64>,
-    /// The slot of a checkpoint that it has restored, until the comparison is told.
-    pub(super) restored: Option<u64>,
     /// What is left of the batch whose turn it is, and the offset behind it.
     batch: Option<(std::vec::IntoIter<Payload>, u64)>,
     /// The latest turn that a request here has waited for.
     wanted: Turn,
     next: Option<Call>,
-    hashes: Hashes,
+    pub(super) audit: Audit,
+    pub(super) outvoted: Option<Outvoted>,
+    /// The machine's version, and the audit in the checkpoint that is being restored.
+    version: u32,
+    restored_audit: Option<Audit>,
+    /// The backups that wait for the verdict on their last update, oldest first.
+    backups: VecDeque<(Slot, Done<Taken>, Taken)>,
+    /// The audit begins with the switch.
+    pub(super) is_audited: bool,
     results: Results,
     reads: Reads,
     own_reads: VecDeque<OwnRead>,
     query_order: QueryOrder,
-    snapshot: Option<Sender<(Position, Frozen)>>,
+    snapshot: Option<Sender<Snapshot>>,
     time: Option<(ServerId, Sender<Vec<u8>>)>,
     loading: Option<(Position, Receiver<Result<State, NotASnapshot>>)>,
     jobs: Vec<Job>,
@@ -70,19 +80,24 @@ pub(super) struct Executor {
 /// The calls.
 impl Executor {
     /// For an empty machine, until it is given another applier.
-    pub(super) fn new(groups: u16) -> Self {
+    pub(super) fn new(groups: u16, me: ServerId, version: u32) -> Self {
         Self {
+            me,
             turns: Turns::new(groups),
             offsets: vec![0; groups.into()],
             applied: 0,
             applier: Applier::start(StoredTrust::default(), MachineInfo::default(), || false),
             publisher: None,
             end_round: None,
-            restored: None,
             batch: None,
             next: None,
             wanted: Turn::default(),
-            hashes: Hashes::beginning_at(0),
+            audit: Audit::settled_at(Slot::NONE, version),
+            outvoted: None,
+            version,
+            restored_audit: None,
+            backups: VecDeque::new(),
+            is_audited: true,
             results: Results::default(),
             reads: Reads::default(),
             own_reads: VecDeque::new(),
@@ -139,12 +154,12 @@ impl Executor {
     }
 
     fn find_call(&mut self, streams: &[Stream]) -> Option<Call> {
-        while self.failure.is_none() && self.applier.refusal().is_none() {
+        while self.failure.is_none() && self.outvoted.is_none() && self.applier.refusal().is_none() {
             if self.end_round.is_some_and(|round| self.next_turn().round >= round) {
                 self.end_round = None;
                 self.applier.on_log_end(Slot(self.applied));
-                let latest = streams[0].checkpoint.as_ref().map_or(0, |it| it.position().applied);
-                self.applier.on_latest_checkpoint(Slot(latest));
+                // The operator's word ends here. If an executor needs a checkpoint after that, a waiver can confirm one.
+                self.applier.on_frozen(Slot(self.applied));
             }
             if let Some(call) = self.call_between_updates(streams) {
                 return Some(call);
@@ -161,16 +176,25 @@ impl Executor {
             if self.loading.is_some() {
                 return self.install();
             }
-            match self.needed_checkpoint(streams) {
-                Some(it) if self.plan_restore(it.position()) != RestorePlan::All => {
-                    self.go_to(it.position().clone());
-                }
-                Some(it) if !self.applier.admits(Slot(it.position().applied)) => return None,
-                Some(checkpoint) => return Some(Call::Restore(checkpoint.clone())),
-                None => self.enter_next(streams)?,
+            let Some(checkpoint) = self.needed_checkpoint(streams) else {
+                self.enter_next(streams)?;
+                continue;
+            };
+            let (position, state) = (checkpoint.position(), self.open(checkpoint));
+            self.applier.on_trimmed(&self.audit, Slot(position.applied));
+            if self.plan_restore(position) == RestorePlan::All {
+                return self.applier.admits(Slot(position.applied)).then_some(Call::Restore(state));
             }
+            self.go_to(position.clone());
         }
         None
+    }
+
+    /// Keeps a checkpoint's audit, and returns the reader of its state.
+    fn open(&mut self, checkpoint: &Checkpoint) -> Checkpoint {
+        let state;
+        (self.restored_audit, state) = checkpoint.open();
+        state
     }
 
     /// These come first, and starve no update: a new read waits for all that are ordered.
@@ -216,11 +240,32 @@ impl Executor {
                 return Some(());
             }
             Entry::Batch(_) => self.turns.take(),
+            Entry::Audit(entry) => {
+                self.turns.take();
+                if !self.applier.lacks_state() {
+                    self.outvoted = self.applier.on_entry(&mut self.audit, self.me, entry);
+                    self.changes += 1;
+                    self.release_backups();
+                }
+            }
             Entry::Progress { turns, .. } => self.turns.give_up(turns),
             _ => {} // No stream retains others.
         }
         self.offsets[group] = next;
         Some(())
+    }
+
+    /// Whether this executor's state after an update may become a checkpoint or a backup. A verdict that outvotes it confirms nothing.
+    pub(super) fn confirms(&self, slot: Slot) -> bool {
+        !self.applier.lacks_state() && (!self.is_audited || self.audit.confirms(slot))
+    }
+
+    fn release_backups(&mut self) {
+        while self.backups.front().is_some_and(|(slot, _, taken)| taken.is_none() || self.confirms(*slot))
+            && let Some((_, done, taken)) = self.backups.pop_front()
+        {
+            drop(done.send(Ok(taken)));
+        }
     }
 
     /// The checkpoint, if the machine lacks a state, or entries that it needs are trimmed: after a start, or because it has lagged.
@@ -263,9 +308,14 @@ impl Executor {
             Ok(Outcome::Origin(origin)) => self.applier.on_origin_stored(origin),
             Ok(Outcome::Answer(read, reply)) => self.reads.answer(&read, reply),
             Ok(Outcome::Told) => {}
+            Ok(Outcome::Backup(backup)) => {
+                self.backups.retain(|(_, done, _)| !done.is_closed());
+                self.backups.push_back((Slot(self.applied), backup.0, backup.1));
+                self.release_backups();
+            }
             Ok(Outcome::Frozen(frozen)) => {
                 if let Some((done, frozen)) = self.snapshot.take().zip(frozen) {
-                    drop(done.send((self.position(), frozen)));
+                    drop(done.send((self.position(), self.audit.clone(), frozen)));
                 }
             }
             Ok(Outcome::Load(position, load)) => {
@@ -275,7 +325,6 @@ impl Executor {
                 if let Some(state) = former {
                     background::discard(&mut |job| self.jobs.push(job), state);
                 }
-                self.restored = Some(position.applied);
                 self.go_to(position);
             }
             Ok(Outcome::Time(update)) => {
@@ -291,19 +340,26 @@ impl Executor {
 
     fn add_result(&mut self, result: Option<Payload>, hash: Option<u64>) {
         self.applied += 1;
-        self.hashes.add(hash);
+        self.audit.on_update(Slot(self.applied), hash);
         self.results.push(result, self.now);
         if let Some((_, next)) = self.batch.take_if(|(updates, _)| updates.len() == 0) {
             let group = usize::from(self.next_turn().group);
             self.offsets[group] = next;
             self.turns.take();
-            self.hashes.end_batch(self.applied);
         }
     }
 
     fn go_to(&mut self, Position { applied, turns, offsets }: Position) {
         (self.applied, self.turns, self.offsets) = (applied, Turns::after(turns), offsets);
-        self.hashes = Hashes::beginning_at(applied);
+        // A checkpoint from before the switch has no audit, and so no hash of its updates.
+        let unhashed = || {
+            let mut audit = Audit::settled_at(Slot::NONE, self.version);
+            audit.on_update(Slot(applied), (applied == 0).then_some(0));
+            audit
+        };
+        self.audit = self.restored_audit.take().map_or_else(unhashed, |it| it.resumed_by(self.version));
+        // This executor has skipped the verdicts on those states.
+        self.backups.drain(..).for_each(|(_, done, _)| drop(done.send(Err(NodeError::Busy))));
         self.applier.on_snapshot(Slot(applied), Slot(applied));
     }
 
@@ -389,7 +445,7 @@ impl Executor {
     }
 
     /// The channel closes if the machine takes no snapshots.
-    pub(super) fn take_snapshot(&mut self) -> Receiver<(Position, Frozen)> {
+    pub(super) fn take_snapshot(&mut self) -> Receiver<Snapshot> {
         let (done, taken) = oneshot::channel();
         self.snapshot = Some(done);
         taken
@@ -413,8 +469,8 @@ impl Executor {
         self.wanted
     }
 
-    pub(super) fn hashes(&mut self) -> &mut Hashes {
-        &mut self.hashes
+    pub(super) fn has_unconfirmed_backup(&self) -> bool {
+        !self.backups.is_empty()
     }
 
     pub(super) fn state_bytes(&self) -> Option<u64> {

@@ -9,9 +9,9 @@ use leasehold_engine::state_machine::{Extension, Frozen, Loader, NotASnapshot, S
 use leasehold_engine::wire::{GROUP, USE_MERGED_CLIENT};
 use spec::{LocalTime, Slot};
 
-use super::comparison::Inbox;
 use super::entry::{Entry, Question, Reply, decode, encode};
 use super::executor::Executor;
+use super::roles::Inbox;
 use super::stream::Stream;
 
 /// What one server's groups, its layer and its lent machine share. Nobody holds the lock during a call of that machine.
@@ -70,15 +70,15 @@ impl<M> Extension for GroupMachine<M> {
 }
 
 impl<M: StateMachine> StateMachine for GroupMachine<M> {
-    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
-        if let Some(reply) = self.with_stream(|stream| stream.apply(self.group, update)) {
-            return encode(&reply);
-        }
-        if let (GROUP, Some(entry)) = (self.group, decode(update)) {
-            let Shared { streams, inbox, .. } = &mut *lock(&self.shared);
-            inbox.push(slot, &entry, streams[0].checkpointed());
-        }
-        USE_MERGED_CLIENT.into()
+    fn apply(&mut self, _: Slot, update: &[u8]) -> Vec<u8> {
+        let Shared { streams, inbox, .. } = &mut *lock(&self.shared);
+        let reply = decode(update).and_then(|entry| {
+            if self.group == GROUP {
+                inbox.push(&entry, streams[0].checkpointed());
+            }
+            streams[usize::from(self.group)].apply(self.group, entry, update)
+        });
+        reply.map_or_else(|| USE_MERGED_CLIENT.into(), |reply| encode(&reply))
     }
 
     fn query(&self, query: &[u8]) -> Vec<u8> {

@@ -2,21 +2,22 @@
 
 use std::sync::{Arc, Mutex};
 
+use leasehold_engine::audit::Diverged;
 use leasehold_engine::clock::millis;
 use leasehold_engine::freshness::{Era, Freshness, Publisher};
 use leasehold_engine::host::{Applied, Done, NodeError, Taken};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::server::{Asker, HUNG_AFTER, SnapshotPolicy, Stopped, Work};
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
-use leasehold_engine::trust::{LACKS_STATE, check_applier, dispute_alarm, start_applier};
+use leasehold_engine::trust::{LACKS_STATE, check_applier, start_applier};
 use leasehold_engine::wire::GROUP;
 use spec::internal::handover::Doubt;
-use spec::{LocalTime, ServerId, ServerSet, Span};
+use spec::{LocalTime, ServerId, ServerSet, Slot, Span};
 
 use super::alarms::Watch;
+use super::auditing::Auditing;
 use super::background::Spawn;
 use super::checkpoints::Checkpoints;
-use super::comparison::{Comparison, Inbox, Moment};
 use super::entry::{Execution, Reply, Version};
 use super::executor::Executor;
 use super::group_machine::{GroupMachine, Shared, lock};
@@ -26,6 +27,7 @@ use super::local::Local;
 use super::primary::{Election, Timekeeper, Watchdog};
 use super::progress::Progress;
 use super::request::Groups;
+use super::roles::{Inbox, Roles};
 use super::start::Start;
 use super::stream::Stream;
 
@@ -45,7 +47,8 @@ pub struct Layer<M> {
     local: Local,
     held: Held,
     progress: Progress,
-    comparison: Comparison,
+    roles: Roles,
+    auditing: Auditing,
     /// None until the layer has met its server.
     start: Option<Start>,
     election: Election,
@@ -80,14 +83,15 @@ impl<M: StateMachine> Layer<M> {
             shared: Arc::new(Mutex::new(Shared {
                 streams: vec![Stream::default(); groups.into()],
                 inbox: Inbox::default(),
-                executor: version.map(|_| Executor::new(groups)),
+                executor: version.map(|it| Executor::new(groups, me, it.number)),
             })),
             machine,
             has_work: false,
             local: Local::new(me, groups, waiting_max),
             held: Held::default(),
             progress: Progress::new(me, groups),
-            comparison: Comparison::new(me, version),
+            roles: Roles::new(me, version),
+            auditing: Auditing::default(),
             start: None,
             election: Election::new(me),
             watchdog: Watchdog::default(),
@@ -195,7 +199,7 @@ impl<M: StateMachine> Layer<M> {
     /// When the layer needs the server's next step, even if nothing arrives.
     pub(super) fn due(&self) -> LocalTime {
         let work = self.has_work.then_some(LocalTime(i64::MIN));
-        [work, self.held.due(), self.local.due(), self.slow_read_at]
+        [work, self.held.due(), self.local.due(), self.auditing.due(), self.slow_read_at]
             .into_iter()
             .flatten()
             .fold(self.tick_at, LocalTime::min)
@@ -213,35 +217,23 @@ impl<M: StateMachine> Layer<M> {
         let (shared, now) = (Arc::clone(&self.shared), server.now());
         let Shared { streams, inbox, executor } = &mut *lock(&shared);
         if let (None, Some(executor), Some(machine)) = (&self.start, executor.as_mut(), &self.machine) {
-            let directory = server.directory();
-            executor.applier = start_applier(directory, machine).with_checkpoints(directory);
-            self.comparison.copies = executor.applier.trust().copies();
-            self.alarms.extend(dispute_alarm(ServerSet::EMPTY, self.comparison.copies.disputers()));
+            executor.applier = start_applier(server.directory(), machine);
             let needs_peer = executor.applier.wanted_snapshot().is_some() && streams[0].checkpoint.is_none();
             self.alarms.extend(needs_peer.then(|| LACKS_STATE.into()));
         }
-        if let Some(slot) = executor.as_mut().and_then(|it| it.restored.take()) {
-            self.comparison.copies.on_checkpoint(slot);
+        if now >= self.tick_at {
+            self.roles.tick(server, inbox);
+            self.tick(server, streams, executor.as_mut(), inbox.furthest, now);
         }
-        let is_tick = now >= self.tick_at;
-        if is_tick {
-            self.tick(server, streams, executor.as_mut(), now);
-        }
-        let moment = Moment {
-            hashes: executor.as_mut().map(Executor::hashes),
-            checkpoint: streams[0].checkpoint.as_ref().map_or(0, |it| it.position().applied),
-            wanted: self.checkpoints.unconfirmed(),
-            is_tick,
-        };
-        let compared = self.comparison.poll(server, inbox, moment, &mut self.alarms);
         let Some(executor) = executor else { return Ok(()) };
-        executor.applier.on_compared(&self.comparison.copies);
-        if let Err((halt, _)) = compared {
-            executor.applier.on_halt(halt);
+        executor.is_audited = server.is_switched();
+        let checkpoint = Slot(streams[0].checkpoint.as_ref().map_or(0, |it| it.position().applied));
+        if executor.applier.has_passed(checkpoint) && executor.confirms(checkpoint) {
+            executor.applier.on_confirmed(checkpoint);
         }
         executor.publish_trust();
         server.store_trust(executor.applier.trust())?;
-        compared.map_err(|(_, diverged)| diverged)?;
+        executor.outvoted.map_or(Ok(()), |outvoted| Err(Diverged { group: GROUP, outvoted }))?;
         check_applier(&executor.applier)?;
         self.start.get_or_insert_default().poll(server, &streams[0], executor, now);
         self.checkpoints.is_wanted = inbox.wants_checkpoint_after == Some(streams[0].checkpointed());
@@ -258,7 +250,9 @@ impl<M: StateMachine> Layer<M> {
         self.has_work = is_here && executor.prepare_call(streams);
         self.act_as_primary(server, &streams[0], executor, spawn, now);
         self.local.poll(server, executor, self.is_member, now);
-        self.has_work = is_here && executor.prepare_call(streams);
+        self.has_work = is_here && executor.prepare_call(streams) || executor.outvoted.is_some();
+        let audited = (self.roles.executors, self.checkpoints.need(executor));
+        self.auditing.poll(server, executor, audited, &mut self.alarms);
         self.progress.report(server, streams, executor);
         executor.note_backlog(streams, now);
         Ok(())
@@ -269,19 +263,20 @@ impl<M: StateMachine> Layer<M> {
         server: &mut dyn Groups,
         streams: &[Stream],
         executor: Option<&mut Executor>,
+        furthest: u64,
         now: LocalTime,
     ) {
         self.tick_at = now + TICK;
         let everywhere =
             (0..self.groups).filter_map(|group| server.servers_of(group)).reduce(ServerSet::intersection);
         self.is_member = everywhere.is_none_or(|servers| servers.contains(self.me));
-        self.comparison.set_members(server.servers_of(GROUP).unwrap_or(ServerSet::EMPTY));
-        let runs = |&it: &ServerId| self.comparison.executes(it) && (it == self.me || server.is_able(it));
+        let runs =
+            |&it: &ServerId| self.roles.executors.contains(it) && (it == self.me || server.is_able(it));
         self.executors = everywhere.iter().flat_map(|it| it.iter()).filter(runs).collect();
         self.has_primary = streams[0].primary.is_some_and(|it| self.executors.contains(it));
         let alarm = if let Some(executor) = executor {
             executor.drop_abandoned_reads();
-            self.progress.tick(streams, executor, self.comparison.furthest());
+            self.progress.tick(streams, executor, furthest);
             // In a partial partition every group may keep its leader, though no executor hears all of them.
             (0..self.groups).for_each(|group| server.catch_up_from_followers(group));
             self.watch.of_executor(streams, executor, now)
@@ -301,18 +296,18 @@ impl<M: StateMachine> Layer<M> {
     ) {
         // A slow snapshot makes the primary lag. It goes on renewing, or its work would be for nothing.
         let is_at_work = self.checkpoints.is_at_work(executor) && first.primary == Some(self.me);
-        let is_stuck = self.watchdog.is_hung(executor, now) || executor.applier.is_in_doubt();
+        let is_stuck = self.watchdog.is_hung(executor, now) || executor.applier.is_unfit();
         if is_stuck && self.is_member && first.primary == Some(self.me) {
             self.watchdog.resign(server, first);
         }
         let is_fit = self.is_member && !is_stuck && (self.progress.keeps_up() || is_at_work);
         let claim = self.election.poll(server, first, is_fit, is_at_work || !self.has_primary, now);
-        if let Err(error) = self.checkpoints.advance(server, &executor.applier.trust(), spawn, now) {
+        if let Err(error) = self.checkpoints.advance(server, spawn) {
             self.alarms
                 .push(format!("no checkpoint was taken, so the groups keep their updates and grow: {error}"));
         }
         if first.primary == Some(self.me) {
-            self.alarms.extend(self.checkpoints.release(server, executor, &self.comparison.copies, now));
+            self.checkpoints.release(server, executor);
         } else {
             self.checkpoints.abandon(spawn);
         }

@@ -78,7 +78,8 @@ impl Progress {
             (0..).zip(&mut self.groups).zip(streams.iter().zip(executor.offsets()))
         {
             let Reporting { request, sent, trim, .. } = reporting;
-            let covered = trim.offset();
+            // In a split the groups are to fill up, and then refuse batches.
+            let (covered, executed) = (trim.offset(), if executor.applier.is_split() { 0 } else { executed });
             if let Some(Err(_)) = request.take_reply() {
                 *sent = None;
             }

@@ -6,6 +6,7 @@ use leasehold_engine::payload::Payload;
 use leasehold_engine::server::{Server, Stopped};
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::storage::Storage;
+use leasehold_engine::wire::GROUP;
 use leasehold_transport::Network;
 use spec::internal::apply::{StoredTrust, Trust};
 use spec::internal::handover::Doubt;
@@ -28,13 +29,13 @@ pub trait Groups {
     fn leads(&self, group: u16) -> bool;
     /// The local time.
     fn now(&self) -> LocalTime;
-    /// A group's voters and learners. If they are unknown, executors are not compared, and the primary renews its claim every second.
+    /// A group's voters and learners. If they are unknown, each executor confirms its own results, and the primary renews its claim every second.
     fn servers_of(&self, _group: u16) -> Option<ServerSet> {
         None
     }
-    /// A group's voters, if they are known.
-    fn voters_of(&self, _group: u16) -> Option<ServerSet> {
-        None
+    /// Whether the first group has had its switch, so that every server knows the audit.
+    fn is_switched(&self) -> bool {
+        true
     }
     /// Whether a peer and this server hear each other, and that peer can write.
     fn is_able(&self, _peer: ServerId) -> bool {
@@ -79,8 +80,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Groups for Server<C, D, 
         Some(self.members_of(group)?.membership.members().collect())
     }
 
-    fn voters_of(&self, group: u16) -> Option<ServerSet> {
-        Some(self.members_of(group)?.membership.voters)
+    fn is_switched(&self) -> bool {
+        self.has_switch_in(GROUP)
     }
 
     fn is_able(&self, peer: ServerId) -> bool {

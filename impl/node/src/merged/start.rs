@@ -32,7 +32,7 @@ impl Start {
             self.knows_end = true;
             executor.note_end(turns);
         }
-        if executor.applier.is_current() || !self.request.is_idle() {
+        if executor.applier.is_current() && !executor.applier.has_open_word() || !self.request.is_idle() {
             return;
         }
         let is_wanted = executor.applier.wanted_snapshot().is_some_and(|least| executor.applied() >= least.0);

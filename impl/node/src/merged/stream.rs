@@ -11,6 +11,7 @@ use std::sync::Arc;
 use leasehold_engine::payload::Payload;
 use serde::{Deserialize, Serialize};
 use spec::ServerId;
+use spec::internal::audit::Audit;
 
 use super::entry::{Entry, Position, Reply, Turn, UploadId, decode, encode};
 
@@ -19,6 +20,8 @@ pub(super) const BACKLOG_BYTES_MAX: u64 = 16 << 20;
 /// Records are kept in shared blocks of about this size, so that a long stream is cloned and trimmed quickly.
 const BLOCK_BYTES: usize = 256 << 10;
 pub(super) const PART_BYTES_MAX: usize = 256 << 10;
+/// Begins a checkpoint that has an audit.
+const AUDITED: &[u8; 24] = b"\xffleasehold state\x3a\xc5\x91\x0e\x7d\xe8\x52\xb4";
 const LENGTH_BYTES: usize = size_of::<u32>();
 /// More than a snapshot's head takes, with two positions of 64 groups.
 const HEAD_BYTES_MAX: u64 = 4 << 10;
@@ -35,8 +38,25 @@ pub(super) struct Checkpoint {
 }
 
 impl Checkpoint {
+    /// What precedes the machine's snapshot in a checkpoint that is written after the switch.
+    pub(super) fn head(audit: &Audit) -> Vec<u8> {
+        let mut head = AUDITED.to_vec();
+        write_record(&mut head, &encode(audit)).expect("memory takes every write");
+        head
+    }
+
     pub(super) fn position(&self) -> &Position {
         &self.id.position
+    }
+
+    /// The audit of the checkpoint's writer, if there is one, and a reader of the machine's snapshot.
+    pub(super) fn open(&self) -> (Option<Audit>, Self) {
+        let (mut rest, mut first) = (self.clone(), [0; AUDITED.len()]);
+        let has_head = rest.read_exact(&mut first).is_ok() && first == *AUDITED;
+        match has_head.then(|| decode(&read_record(&mut rest)?)).flatten() {
+            Some(audit) => (Some(audit), rest),
+            None => (None, self.clone()),
+        }
     }
 }
 
@@ -88,11 +108,11 @@ impl Stream {
         Self { first: offset, end: offset, executed: offset, checkpoint, ..Self::default() }
     }
 
-    /// Applies an entry of `group`'s log; none if the bytes are no entry, or a note.
-    pub(super) fn apply(&mut self, group: u16, encoded: &[u8]) -> Option<Reply> {
-        Some(match decode(encoded)? {
+    /// Applies an entry of `group`'s log; none for a note.
+    pub(super) fn apply(&mut self, group: u16, entry: Entry, encoded: &[u8]) -> Option<Reply> {
+        Some(match entry {
             Entry::Batch(_) if self.end - self.executed >= BACKLOG_BYTES_MAX => Reply::Refused,
-            Entry::Batch(_) => {
+            Entry::Batch(_) | Entry::Audit(_) => {
                 let turn = Turn { round: self.turns, group };
                 self.turns = self.turns.checked_add(1)?;
                 self.push(encoded);
@@ -212,7 +232,7 @@ fn write_record(out: &mut dyn Write, bytes: &[u8]) -> io::Result<()> {
     out.write_all(bytes)
 }
 
-fn read_record(from: &mut dyn BufRead) -> Option<Vec<u8>> {
+fn read_record(from: &mut dyn Read) -> Option<Vec<u8>> {
     let (mut length, mut bytes) = ([0; LENGTH_BYTES], Vec::new());
     from.read_exact(&mut length).ok()?;
     let length = u64::from(u32::from_le_bytes(length));

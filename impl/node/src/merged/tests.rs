@@ -14,7 +14,7 @@ use super::stream::{BACKLOG_BYTES_MAX, Stream};
 use super::{Groups, Layer};
 
 fn apply(stream: &mut Stream, entry: &Entry) -> Reply {
-    stream.apply(0, &encode(entry)).unwrap()
+    stream.apply(0, entry.clone(), &encode(entry)).unwrap()
 }
 
 fn batch(update: &[u8]) -> Entry {
@@ -84,7 +84,9 @@ fn entries_and_snapshots_keep_their_stored_format() {
         \x01\x02\x00\x01\x01\x01\x01\x0C\x01\x01\x02\x00\x02\x01\x02\x01\x18\x01\
         \x01\0\0\0s\x01\0\0\0t\x08\0\0\0\xFFLM\x01\x00\x01\x01b\x08\0\0\0\xFFLM\x01\x01\x05\x18\x0C";
     let mut stream = Stream::default();
-    entries.iter().for_each(|entry| assert_ne!(stream.apply(0, entry).unwrap(), Reply::Refused));
+    entries.iter().for_each(|entry| {
+        assert_ne!(stream.apply(0, decode(entry).unwrap(), entry).unwrap(), Reply::Refused);
+    });
     for stream in [stream, Stream::read(&mut &*snapshot).unwrap()] {
         let mut written = Vec::new();
         stream.write(&mut written).unwrap();

@@ -1,5 +1,6 @@
 //! Real nodes whose machines hang, panic, call their own node, give long answers, are upgraded, or have their own disk.
 
+mod audit;
 mod disputes;
 mod reads;
 mod trust;

@@ -6,11 +6,11 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use spec::Slot;
 use spec::internal::apply::{
     Answer, Applier, MachineInfo, MadeBy, RestorePlan, Step, StoredTrust, Trim, Trust,
 };
-use spec::internal::copies::Halt;
+use spec::internal::audit::{Audit, Digest, Entry, Report};
+use spec::{ServerId, Slot};
 
 use super::exhaust::explore;
 use super::world::{Decision, Mistake, Place, Probe, Variant, World, require};
@@ -208,16 +208,12 @@ impl State {
             MachineInfo { applied, origin: self.origin.filter(|_| !variant.is(ORIGIN_IGNORED)), version: 0 },
             || true,
         );
-        if self.is_merged {
-            applier = applier.with_checkpoints(directory);
-            applier.on_latest_checkpoint(Slot(self.checkpoint));
-        }
         if !self.is_merged || variant.is(EMPTY_IS_ROUND_ZERO) {
             applier.reach(Slot::NONE);
         }
         self.process =
             Some(Process { applier, log_end: (slot > self.chosen).then_some(self.chosen), kept: None });
-        self.snapshot.filter(|_| applier.resumes_from(own)).map_or(Some(()), |it| self.restore(it))
+        self.snapshot.map_or(Some(()), |it| self.restore(it))
     }
 
     fn restore(&mut self, Snapshot { content, last_update }: Snapshot) -> Option<()> {
@@ -225,7 +221,10 @@ impl State {
         match applier.plan_restore(Slot(content.slot), Slot(last_update)) {
             RestorePlan::All => self.content = content,
             RestorePlan::Head => {}
-            RestorePlan::Nothing => return Some(()),
+            RestorePlan::Nothing => {
+                applier.on_snapshot(Slot(content.slot), Slot(last_update));
+                return Some(());
+            }
         }
         applier.on_snapshot(Slot(content.slot), Slot(last_update));
         *kept = Some(Slot(content.slot));
@@ -254,7 +253,10 @@ impl State {
         if self.is_merged {
             require(slot == self.checkpoint && slot > 0)?;
         } else {
-            require(slot > self.snapshot.map_or(0, |it| it.content.slot))?;
+            require(
+                slot > self.snapshot.map_or(0, |it| it.content.slot)
+                    && self.process?.applier.admits(Slot(slot)),
+            )?;
             self.snapshot = Some(Snapshot::of_peer(slot));
         }
         self.restore(Snapshot::of_peer(slot))
@@ -267,6 +269,7 @@ impl State {
             if variant.is(APPLIED_AS_OPENED) { Some(applier.on_disk()) } else { applier.last_update() };
         self.snapshot =
             Some(Snapshot { content: self.content, last_update: named.unwrap_or(applier.position()).0 });
+        self.process.as_mut()?.applier.on_confirmed(applier.position());
         Some(())
     }
 
@@ -297,6 +300,7 @@ impl State {
     /// Whether the server comes to serve, or stops, while the cluster goes on. Peers take a new snapshot only if it asks for one.
     fn catches_up(mut self, variant: Variant) -> bool {
         self.take(Action::FindEnd, variant);
+        self.process.iter_mut().for_each(|it| it.applier.on_log_end(Slot(self.chosen)));
         self.chosen = self.base + SLOTS + 1;
         let wanted = self.process.and_then(|it| it.applier.wanted_snapshot());
         if wanted.is_some_and(|least| least.0 <= self.chosen) {
@@ -306,6 +310,15 @@ impl State {
         while self.process.is_some_and(|it| self.deliver(it.applier.position().0 + 1).is_some()) {}
         self.process.is_none_or(|it| self.serves(&it.applier, self.chosen, variant))
     }
+}
+
+/// Has a copy pass a verdict that differs from its latest result.
+fn outvote(applier: &mut Applier) {
+    let (mut audit, point, server) = (Audit::settled_at(Slot::NONE, 0), applier.position(), ServerId(1));
+    audit.on_update(point, Some(1));
+    let report =
+        Report { server, among: [server].into_iter().collect(), digest: Digest { version: 0, hash: 2 } };
+    applier.on_entry(&mut audit, ServerId(0), Entry { point, report: Some(report) });
 }
 
 impl World for State {
@@ -410,7 +423,7 @@ impl World for State {
                     self.freeze(variant)?;
                 }
                 let mut applier = self.process.take()?.applier;
-                applier.on_halt(Halt::Outvoted);
+                outvote(&mut applier);
                 if !variant.is(HALT_FORGOTTEN) {
                     self.trust = applier.trust();
                 }

@@ -1,19 +1,17 @@
 //! Sampled runs of three or five whole servers: a real replica, a disk, a state machine, and the small handlers between them.
 //!
-//! Servers crash between any two inputs, or all at once in a dispute. They are cut off, are recovered, and find another cluster's
-//! database. State machines hang, one of them miscounts once, and one query is slow. The members change, and datagrams are lost, late
-//! or repeated.
+//! Servers crash between any two inputs. They are cut off, are recovered, and find another cluster's database. State machines hang, and
+//! one query is slow. The members change, and datagrams are lost, late or repeated. No state machine errs: `audit` has those.
 //! Then the faults end, except that one server may stay dead or hung, and reads must return.
 //! The oracle judges by the values that were really chosen, and calls no handler.
 //!
 //! Further runs of the same servers have rolled-back disks, or an earlier cluster's servers and clients: see `identity`.
 //!
-//! No new server joins. The merged order has one group here: its copies share checkpoints, and compare sums over ranges.
+//! No new server joins. The merged order has one group here, and its copies share checkpoints.
 
 mod clients;
 mod disk;
 mod faults;
-mod hashes;
 mod host;
 mod identity;
 mod machine;
@@ -33,42 +31,16 @@ use crate::step::calls::guarded_in;
 use clients::Clients;
 pub(super) use identity::{FENCING, LINEAGE};
 use server::Server;
-use surroundings::{SECOND_TAKE, Surroundings};
+use surroundings::Surroundings;
 
 pub(super) const DECISION: Decision = Decision {
     name: "cluster",
-    handler: "integrity/{apply,copies,handover,slow_reads}.rs",
-    claim: "a doubted state stays in, one wrong copy halts no right one, a read leaves a server free, and reads return",
-    mistakes: &[
-        HEIR_IS_WITNESS,
-        DISPUTED_STATE_SENT,
-        DISPUTE_FORGOTTEN,
-        RECOVER_FORGETS,
-        SALVAGE_TRUSTS_ALL,
-        HUNG_LEADER_STAYS,
-        DOUBTED_LEADER_STAYS,
-        NO_PROBE,
-        SLOW_READ_REPEATED,
-    ],
+    handler: "integrity/{apply,handover,slow_reads}.rs",
+    claim: "a foreign or stale state stays in, a read leaves a server free, and reads return",
+    mistakes: &[HUNG_LEADER_STAYS, DOUBTED_LEADER_STAYS, NO_PROBE, SLOW_READ_REPEATED],
     explore: |task| sample(task, RUNS, &oracle::PROBES, Cluster::run),
 };
 
-const HEIR_IS_WITNESS: Mistake = Mistake {
-    name: "heir-is-witness",
-    instead: "a copy that has restored another's snapshot counts as a second witness",
-};
-const DISPUTED_STATE_SENT: Mistake = Mistake {
-    name: "disputed-state-sent",
-    instead: "a copy gives out its state although another differs from it",
-};
-const DISPUTE_FORGOTTEN: Mistake =
-    Mistake { name: "dispute-forgotten", instead: "a restart forgets a dispute" };
-const RECOVER_FORGETS: Mistake =
-    Mistake { name: "recover-forgets", instead: "`recover` drops the doubts of the old data directory" };
-const SALVAGE_TRUSTS_ALL: Mistake = Mistake {
-    name: "salvage-trusts-all",
-    instead: "a salvage takes a snapshot that was disputed or outvoted",
-};
 const HUNG_LEADER_STAYS: Mistake =
     Mistake { name: "hung-leader-stays", instead: "a leader whose state machine hangs goes on leading" };
 const DOUBTED_LEADER_STAYS: Mistake =
@@ -109,7 +81,7 @@ fn sample(task: Task<'_>, runs: usize, probes: &[&'static str], run: fn(&mut Clu
     let mut unreached = probes.to_vec();
     let after = |sampled: usize| SearchResult {
         sampled,
-        samples: "runs with wrong, hung, rolled-back or foreign servers",
+        samples: "runs with hung, rolled-back or foreign servers",
         ..SearchResult::default()
     };
     let take_and_describe = |seed: u64, number: u64, kept: Option<&[i64]>, describes: bool| {
@@ -141,16 +113,12 @@ fn sample(task: Task<'_>, runs: usize, probes: &[&'static str], run: fn(&mut Clu
     if let Some(sample) = task.only {
         return told(sample.clone(), 1);
     }
-    for (taken, mut number) in (0..runs).zip(0..) {
+    for (taken, number) in (0..runs).zip(0..) {
         if let Some(reason) = task.must_end(0) {
             return SearchResult { incomplete: Some(reason), ..after(taken) };
         }
-        let mut around = take(task.seed, number, None);
+        let around = take(task.seed, number, None);
         unreached.retain(|probe| !around.oracle.reached.contains(probe));
-        if around.has_disputed && around.oracle.violation.is_none() {
-            number += SECOND_TAKE;
-            around = take(task.seed, number, None);
-        }
         let Surroundings { oracle, choices, .. } = around;
         if let Some((fault, steps)) = oracle.violation {
             let kept = shorten(choices.taken, |kept| {

@@ -18,7 +18,11 @@ const PART: &str = "a model of spec/src/integrity";
 
 /// Explores every state of a world, unless a limit ends the search.
 pub(super) fn explore<W: World>(task: Task<'_>) -> SearchResult {
-    let initial = || W::initial(task.variant()).into_iter().map(|it| State::of(it, task.variant())).collect();
+    let initial = || {
+        let larger =
+            if task.is_quick || task.mistake.is_some() { Vec::new() } else { W::larger(task.variant()) };
+        W::initial(task.variant()).into_iter().chain(larger).map(|it| State::of(it, task.variant())).collect()
+    };
     let probes: Vec<_> = W::PROBES.iter().map(|&(name, _)| name).collect();
     let mut result = search(task, &initial, &probes, W::STUCK.filter(|_| task.skips_progress));
     if let Some(run) = &mut result.run {

@@ -108,7 +108,8 @@ impl<'a> Beside<'a> {
 
     pub(super) fn explore_small_models(&mut self) {
         while !self.is_unsafe() {
-            let task = Task { skips_progress: self.skipped.has(RECOVERABILITY), ..Recorded::task() };
+            let task =
+                Task { skips_progress: self.skipped.has(RECOVERABILITY), is_quick: true, ..Recorded::task() };
             let models: Vec<_> =
                 DECISIONS.into_iter().filter(|it| !(task.skips_progress && it.is_of_progress())).collect();
             let verdicts = Verdicts::explore(&models, self.request, task, self.stop);

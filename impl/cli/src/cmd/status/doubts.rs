@@ -18,8 +18,8 @@ pub(super) fn note(doubts: &BTreeMap<(u16, ServerId), Doubt>, groups: &mut [Grou
         lines.extend(doubted().map(|(server, Doubt { disputers, slot })| match disputers.is_empty() {
             true => format!("group {id}: server {server} has discarded its state, and waits for a peer's snapshot"),
             false => format!(
-                "group {id}: server {server} is in a dispute with {} about the results up to slot {slot}. Start or replace the \
-                 servers that are down, or see `leasehold resolve --help`",
+                "group {id}: server {server} sees a dispute about the results up to slot {slot}, among them those of {}. \
+                 Start or replace the servers that are down, or see `leasehold resolve --help`",
                 name(*disputers)
             ),
         }));

@@ -153,8 +153,13 @@ impl<S: StateMachine> Group<S> {
 
     /// See [`Delays::advancing`](spec::internal::timeouts::Delays::advancing).
     pub(crate) fn advancing_peers(&self, now: LocalTime) -> ServerSet {
-        let prepares = self.snapshots.is_writing_own() || self.sending.is_checking();
+        let prepares = self.works_on_snapshot() || self.sending.is_checking();
         self.catch_up_news.advancing(now).chain(self.sending.receivers().filter(|_| prepares)).collect()
+    }
+
+    /// Whether this server's snapshot is being made, and needs nothing of the log for that.
+    pub(crate) fn works_on_snapshot(&self) -> bool {
+        self.snapshots.is_writing_own() && !self.host.seen().awaits_verdict
     }
 
     /// Whether this server has lately got further, or is busy with a peer's snapshot.
@@ -214,7 +219,7 @@ impl<S: StateMachine> Group<S> {
     /// The snapshot that covers values in memory, and the last slot of those that no receiver of a snapshot needs.
     fn droppable(&self) -> Option<(&Snapshot, Slot)> {
         let base = self.replica.history().base();
-        let released = self.snapshots.released(base).filter(|it| self.host.vouches_for(it.slot))?;
+        let released = self.snapshots.released(base)?;
         let last = released.slot.min(self.snapshots.keeps_after());
         let last = self.sending.keeps_after().map_or(last, |kept| kept.min(last));
         (last > base).then_some((released, last))
@@ -222,10 +227,7 @@ impl<S: StateMachine> Group<S> {
 
     /// Whether values stay in memory only for the receivers of a snapshot.
     pub(crate) fn keeps_values_for_peers(&self) -> bool {
-        self.snapshots
-            .released(self.replica.history().base())
-            .is_some_and(|it| self.host.vouches_for(it.slot))
-            && self.droppable().is_none()
+        self.snapshots.released(self.replica.history().base()).is_some() && self.droppable().is_none()
     }
 
     /// About what its applied slots take in memory, also those whose updates were refused or repeated.

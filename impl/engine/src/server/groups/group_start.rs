@@ -3,17 +3,17 @@
 use leasehold_transport::Network;
 use spec::internal::apply::{MadeBy, RestorePlan, StoredTrust};
 use spec::internal::checkpoint::begin_recovery;
-use spec::{Config, Effects, Input, LocalTime, Membership, Record, ServerSet, Slot, View};
+use spec::{Config, Effects, Input, LocalTime, Membership, Record, Slot, View};
 
 use super::group::Group;
 use crate::freshness::Publisher;
 use crate::handlers::{self, Call};
 use crate::host::Host;
 use crate::host::barriers::Purpose;
-use crate::host::chain::last_update;
 use crate::host::follower_reads::FollowerReads;
 use crate::host::local_proposals::LocalProposals;
 use crate::host::local_reads::LocalReads;
+use crate::host::provenance::last_update;
 use crate::members::{self, Foundation};
 use crate::payload::Payload;
 use crate::server::error::GroupError;
@@ -25,7 +25,7 @@ use crate::state_machine::StateMachine;
 use crate::storage::Storage;
 use crate::storage::checkpoint::{self, Start};
 use crate::storage::snapshot::Verified;
-use crate::trust::{LACKS_STATE, dispute_alarm, owner, start_applier};
+use crate::trust::{LACKS_STATE, owner, start_applier};
 
 /// What a group starts from.
 pub(crate) struct GroupStart<'a, S> {
@@ -84,17 +84,18 @@ impl<S: StateMachine> GroupStart<'_, S> {
         };
         let (committed, owner) = (durable.history.committed(), owner(setup.cluster, setup.server, Some(id)));
         let directory = StoredTrust { trust, is_new, snapshot: base, committed, made_by, owner, random };
-        let applier = start_applier(directory, &machine);
-        let alarm = trust.dispute().and_then(|it| dispute_alarm(ServerSet::EMPTY, it.with));
-        alarms.extend(alarm.map(|it| format!("group {id}: {it}")));
+        let mut applier = start_applier(directory, &machine);
+        let plan = snapshot.as_ref().map(|it| applier.plan_restore(base, last_update(&it.head)));
+        if plan == Some(RestorePlan::Nothing) {
+            applier.on_snapshot(base, base);
+        }
         // Before the machine applies anything. If the disk fails, the first step tries again and says so.
         let _ = io.store_trust(Some(id), applier.trust());
         let load = |snapshot: Verified| {
-            let is_needed = applier.plan_restore(base, last_update(&snapshot.head)) == RestorePlan::All;
-            let state = is_needed.then(|| snapshot.load(machine.loader()));
+            let state = (plan == Some(RestorePlan::All)).then(|| snapshot.load(machine.loader()));
             state.transpose().map(|state| (snapshot.head, state))
         };
-        let incoming = snapshot.filter(|_| applier.resumes_from(base)).map(load).transpose()?;
+        let incoming = snapshot.filter(|_| plan != Some(RestorePlan::Nothing)).map(load).transpose()?;
         let needs_peer = applier.wanted_snapshot().is_some() && incoming.is_none();
         alarms.extend(needs_peer.then(|| format!("group {id}: {LACKS_STATE}")));
         if let Some(record) = begin_recovery(&durable, setup.generation.incarnation()) {
@@ -142,7 +143,7 @@ impl<S: StateMachine> GroupStart<'_, S> {
         }
         io.execute(listed, &mut group, now);
         // In an idle cluster the barrier also makes a slot of which a peer can take a new snapshot.
-        if needs_peer || applier.on_disk() > group.replica.applied() {
+        if needs_peer || applier.has_open_word() || applier.on_disk() > group.replica.applied() {
             group.host.barriers().push(io.rng().next_u64(), Purpose::FindEnd);
         }
         if let Some(snapshot) = unlogged {

@@ -2,7 +2,6 @@
 //! a slow read.
 
 use leasehold_transport::Network;
-use spec::internal::handover::Doubt;
 use spec::{LocalTime, ServerId};
 
 use super::group::Group;
@@ -19,9 +18,8 @@ use crate::storage::Storage;
 use crate::wire::{Answer, Ask, Request, Response};
 
 impl<S: StateMachine> Group<S> {
-    pub(crate) fn on_doubt(&mut self, from: ServerId, doubt: Doubt, now: LocalTime) {
+    pub(crate) fn on_doubt(&mut self, from: ServerId, now: LocalTime) {
         self.doubted_until.insert(from, now + BELIEVED_FOR);
-        self.host.digest().on_dispute(from, doubt.slot);
     }
 
     pub(crate) fn on_slow_read(&mut self, from: ServerId, number: u64, now: LocalTime) {
@@ -34,12 +32,12 @@ impl<S: StateMachine> Group<S> {
     }
 }
 
-/// Tells the peers of each copy that is in doubt, and asks them what may end the doubt. Call it with each heartbeat.
+/// Tells the peers of each copy that is in doubt, and asks them where the log ends if a database may be ahead of it. Call it with each heartbeat.
 pub(crate) fn share_doubts(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
     for group in core.groups.hosted_mut() {
-        let Some(doubt) = group.host.doubt() else { continue };
-        group.tell_members(&News::Doubt(doubt), &mut core.io.endpoint);
-        group.host.digest().on_dispute(core.setup.server, doubt.slot);
+        if let Some(doubt) = group.host.doubt() {
+            group.tell_members(&News::Doubt(doubt), &mut core.io.endpoint);
+        }
         if group.host.seen().applier.needs_log_end() {
             // A server that recovers or joins may know no leader.
             let number = *group.host.log_end_question.get_or_insert_with(|| core.io.rng().next_u64());

@@ -6,7 +6,7 @@ use leasehold_transport::{Key, Priority};
 use spec::{DiskLoss, Message, Slot, View};
 
 use crate::payload::Payload;
-use crate::peer_message::{News, PeerMessage};
+use crate::peer_message::PeerMessage;
 use crate::session::request_key;
 use crate::wire::{Answer, Ask, Edition, Request, Response};
 
@@ -57,7 +57,6 @@ pub(crate) fn of(group: u16, message: &PeerMessage<&Message<Payload>>) -> (Prior
         PeerMessage::SnapshotPiece(piece) => {
             return (Priority::Bulk, Some(piece_key(group, piece.edition, piece.offset)));
         }
-        PeerMessage::News(News::InheritedHash(..)) => return (Priority::Normal, None),
         PeerMessage::TimeoutNow
         | PeerMessage::SnapshotAsk(_)
         | PeerMessage::Heartbeat(_)
@@ -73,7 +72,7 @@ pub(crate) fn of(group: u16, message: &PeerMessage<&Message<Payload>>) -> (Prior
             return (Priority::Urgent, None);
         }
         // `runs` gives proposals the key of each slot.
-        PeerMessage::StateHash(_)
+        PeerMessage::StateHash(..)
         | PeerMessage::Failed(..)
         | PeerMessage::Proposals(_)
         | PeerMessage::Votes(_) => return (Priority::Normal, None),

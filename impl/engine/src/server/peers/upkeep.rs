@@ -25,7 +25,7 @@ use crate::state_machine::StateMachine;
 use crate::status::Standing;
 use crate::storage::{Storage, StorageError};
 use crate::telemetry::{Heartbeat, verdict};
-use crate::trust::{check_applier, dispute_alarm};
+use crate::trust::check_applier;
 
 /// Follows changes of the members.
 #[derive(Debug, Default)]
@@ -258,39 +258,24 @@ pub(crate) fn store_lineage(
     others.map_or(Ok(()), |others| Err(Reason::OtherCluster(OtherCluster { others }).into()))
 }
 
-/// Sends any new state hash to the peers, checks the hashes that they sent, and stores what follows from that.
-pub(crate) fn compare_states(
+/// Stores what each copy's audit has found, and proposes its next entry. Fails if a copy must stop.
+pub(crate) fn tend_audits(
     core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
 ) -> Result<(), Stopped> {
-    let now = core.clock.now();
-    for &mut Group { id, ref mut host, ref replica, .. } in core.groups.hosted_mut() {
-        let members: ServerSet = replica.epoch().membership.members().collect();
-        let (others, disputers) =
-            (members.iter().filter(|&it| it != core.setup.server).collect(), host.copies().disputers());
-        if members.contains(core.setup.server) {
-            core.alarms.extend(host.renew_hash());
-        }
-        let compared = host.compare(others, replica.epoch().membership.voters);
+    let (now, policy) = (core.clock.now(), core.groups.snapshot_policy());
+    for Group { id, host, replica, snapshots, .. } in core.groups.hosted_mut() {
         let trust = host.seen().applier.trust();
-        core.io.store_trust(Some(id), trust)?;
-        for hash in host.digest().take_news(now) {
-            for to in others.iter() {
-                match host.copies().inherited() {
-                    0 => core.io.endpoint.send(to, id, &PeerMessage::StateHash(hash)),
-                    slot => {
-                        core.io.endpoint.send(to, id, &PeerMessage::News(News::InheritedHash(hash, slot)));
-                    }
-                }
-            }
-        }
-        // On a full disk the copy stays silent, but runs on: its next start would not know of the doubt.
-        if core.io.trusts.get(Some(id)) == trust {
-            compared.inspect_err(|_| core.io.endpoint.flush())?;
+        // On a full disk the copy stays silent, but runs on: its next start would not know of the verdict.
+        if core.io.store_trust(Some(*id), trust)? {
+            host.check_verdicts()?;
         }
         check_applier(&host.seen().applier)?;
-        core.alarms.extend(
-            dispute_alarm(disputers, host.copies().disputers()).map(|it| format!("group {id}: {it}")),
-        );
+        if host.seen().applier.awaits_snapshot() {
+            snapshots.ask(replica.applied(), replica.applied(), now);
+        }
+        let bytes = host.work().applied_bytes;
+        let has_piled_up = || snapshots.is_an_interval_behind(replica.applied(), bytes, policy);
+        host.tend_audit(replica, has_piled_up, &mut core.alarms, now);
     }
     Ok(())
 }

@@ -85,8 +85,12 @@ pub(crate) fn leave_hung_machines(
         let Some(roster) = core.roster(id).filter(|it| it.group.leads()) else { continue };
         let (host, replica) = (&roster.group.host, &roster.group.replica);
         let slots = (host.applied(replica), replica.history().last());
-        match handover::decide(host.doubt(), (host.delay(roster.now), HUNG_AFTER), slots, roster.keeping_up())
-        {
+        match handover::decide(
+            host.is_unfit(),
+            (host.delay(roster.now), HUNG_AFTER),
+            slots,
+            roster.keeping_up(),
+        ) {
             Handover::Stay => {}
             Handover::Probe => {
                 let nonce = core.io.rng().next_u64();

@@ -5,7 +5,8 @@
 //! 1. Its storage [saves space](Storage::save_space), and it closes older snapshots that peers are still fetching.
 //! 2. It *compacts*: every group takes a snapshot, so that the whole log can be trimmed. It does so again whenever the log has
 //!    taken half of the room that was left.
-//! 3. It stands aside while those snapshots are written, so that the log does not take their room.
+//! 3. It stands aside while those snapshots are written, so that the log does not take their room. A frozen state that waits for its
+//!    verdict needs the log, so for such a state the server only holds back updates.
 //!
 //! If the disk is too small even then, the server says what it lacks, and goes on until the disk is full. To stop earlier would also
 //! stop the deletions that can make a snapshot fit.
@@ -56,6 +57,8 @@ struct Needs {
     snapshots: u64,
     /// The part of that for the snapshots that are being written, if there are any.
     under_way: Option<u64>,
+    /// The part for those that wait for their verdict, if there are any.
+    unconfirmed: Option<u64>,
     /// For the snapshots of peers that could not be fetched.
     fetches: u64,
 }
@@ -67,8 +70,10 @@ impl Needs {
             // A state machine may say `u64::MAX`, and the sums must not overflow.
             let [own, fetch] = [group.room_for_snapshot(), group.room_for_fetch()].map(|it| it.min(1 << 44));
             needs.snapshots += own;
-            if group.snapshots.is_writing_own() {
+            if group.works_on_snapshot() {
                 *needs.under_way.get_or_insert(0) += own;
+            } else if group.snapshots.is_writing_own() {
+                *needs.unconfirmed.get_or_insert(0) += own;
             }
             if !group.is_receiving() {
                 needs.fetches += fetch;
@@ -120,6 +125,7 @@ impl DiskBudget {
         }
         let Some(space) = journal.storage().space() else {
             (self.look_after, self.stands_aside) = (u64::MAX, false);
+            groups.hosted_mut().for_each(|group| group.host.spares_disk = false);
             return Ok(());
         };
         self.look_after = logged + margin(space) / 8;
@@ -141,6 +147,10 @@ impl DiskBudget {
         let margins = if self.stands_aside { 2 } else { 1 };
         let is_tight = space.free < needs.under_way.unwrap_or(0) + margins * margin(space);
         self.stands_aside = is_tight && (needs.under_way.is_some() || self.stands_aside && is_busy);
+        let spares = needs
+            .unconfirmed
+            .is_some_and(|it| space.free < needs.under_way.unwrap_or(0) + it + 2 * margin(space));
+        groups.hosted_mut().for_each(|group| group.host.spares_disk = spares);
         if is_short {
             close_older_snapshots(groups, journal.storage());
         }
@@ -150,7 +160,7 @@ impl DiskBudget {
         if is_short && is_measurable && self.compacted_at.is_none_or(|at| logged >= at + growth) {
             self.compacted_at = Some(logged);
             begin_compaction(groups, journal);
-        } else if !is_busy {
+        } else if !is_busy && needs.unconfirmed.is_none() {
             alarms.extend(self.note_lacking(needs.reserve(space).saturating_sub(space.free), groups, now));
             if space.free / 2 >= needs.ample(space) {
                 (self.is_saving, self.compacted_at) = (false, None);

@@ -1,6 +1,6 @@
 //! Scheduling and progress of a group's snapshots.
 //!
-//! The state is frozen between two updates and written in the background. The next snapshot is due after the policy's interval, but
+//! The state is frozen between two updates, and written in the background once the audit has confirmed it. The next snapshot is due after the policy's interval, but
 //! not before the log since the last one is about as large as that: so the bytes written for an update do not grow with the state.
 //! It is also due once the log on disk, with all its overhead, has grown by the size of all states and an interval.
 //!

@@ -5,7 +5,6 @@ use leasehold_transport::Network;
 use spec::{LocalTime, Slot};
 
 use super::disk_budget;
-use crate::host::chain::set_inherited;
 use crate::peer_message::PeerMessage;
 use crate::server::groups::group::Group;
 use crate::server::groups::group_table::GroupTable;
@@ -54,7 +53,7 @@ pub(crate) fn freeze_due<D: Storage, N: Network, S: StateMachine>(
     }
 }
 
-/// Starts to write the snapshots that the machines have given.
+/// Starts to write the snapshots that the machines have given, and the audit has confirmed.
 pub(crate) fn write_frozen<D: Storage, N: Network, S: StateMachine>(
     groups: &mut GroupTable<S>,
     io: &mut Io<D, N>,
@@ -63,6 +62,12 @@ pub(crate) fn write_frozen<D: Storage, N: Network, S: StateMachine>(
 ) {
     let all = groups.total_progress();
     for group in groups.hosted_mut() {
+        // A start must find that the database has passed the verdicts up to its snapshot. The next step says if the disk has failed.
+        if !group.host.has_frozen()
+            || !io.store_trust(Some(group.id), group.host.seen().applier.trust()).unwrap_or(false)
+        {
+            continue;
+        }
         let Some(taken) = group.host.take_frozen() else { continue };
         let is_of_use = group.snapshots.end_freezing(taken.as_ref().map(|(head, _)| head.slot()));
         let Some((head, state)) = taken else { continue };
@@ -178,7 +183,7 @@ fn receive<S: StateMachine>(
         return write_fetched(group, storage, accepted, None);
     }
     let Some(loaded) = group.receiving.take_loaded() else { return Ok(()) };
-    let (mut verified, state) = loaded.inspect_err(|_| group.snapshots.set_loading(false))?;
+    let (verified, state) = loaded.inspect_err(|_| group.snapshots.set_loading(false))?;
     let slot = verified.head.slot();
     if !group.host.seen().applier.admits(slot) {
         group.snapshots.set_loading(false);
@@ -187,7 +192,6 @@ fn receive<S: StateMachine>(
             "it would replace a state that is disputed, or may be ahead of the cluster".into(),
         ));
     }
-    set_inherited(&mut verified.head, slot.0);
     if let State::Loaded(_) = state {
         return write_fetched(group, storage, verified, Some(state));
     }

@@ -134,7 +134,7 @@ fn groups(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> 
     gauge("group_has_quorum", quorum, &|it| {
         Some((report.stalled.is_none() && it.verdict.has_quorum()).into())
     })?;
-    let disputed = "Whether the server's results differ from another's, and nobody knows which are right";
+    let disputed = "Whether the results of some servers differ, and no majority agrees";
     gauge("group_disputed", disputed, &|it| Some((!it.disputers.is_empty()).into()))?;
     let member = "Whether the server is a member of the group; if not, it forwards requests";
     gauge("group_member", member, &|it| Some(it.is_member.into()))?;

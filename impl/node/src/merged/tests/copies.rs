@@ -1,7 +1,7 @@
 //! Executors that differ, rightly or wrongly.
 
 use super::cluster::{Cluster, Counter};
-use crate::merged::entry::{Entry, Note, Range, Version, encode};
+use crate::merged::entry::{Entry, Note, Version, decode, encode};
 use leasehold_engine::state_machine::StateMachine;
 use spec::{ServerId, Slot};
 
@@ -15,15 +15,23 @@ fn the_wrong_one_of_three_halts_and_is_right_again_after_a_start() {
         cluster.add(1);
         assert_eq!((cluster.counts(), cluster.machines[0].restores.get()), ([41; 3], 1));
         assert_eq!(cluster.halted, [wrong]);
+        let mut writers = cluster.log.iter().filter_map(|(_, entry)| match decode(&entry.0)? {
+            Entry::Part { upload, .. } if upload.position.applied < 40 => Some(upload.server.0),
+            _ => None,
+        });
+        assert!(writers.all(|it| it != wrong), "no part of its checkpoint has left it");
     }
 }
 
 #[test]
-fn all_halt_if_all_differ() {
+fn none_halts_and_no_checkpoint_is_written_if_all_differ() {
     let mut cluster = Cluster::of(3);
     (0..).zip(&cluster.machines).for_each(|(count, machine)| machine.count.set(count));
     cluster.add(20);
-    assert_eq!((cluster.halted.len(), cluster.checkpoints()), (3, 0));
+    assert_eq!(
+        (cluster.halted.len(), cluster.checkpoints(), cluster.alarms.contains("differ")),
+        (0, 0, true)
+    );
 }
 
 #[test]
@@ -39,16 +47,16 @@ fn a_disputed_checkpoint_waits_for_the_third_executor_however_long() {
 }
 
 #[test]
-fn two_executors_that_differ_both_halt_and_their_old_notes_do_not_halt_them_again() {
+fn two_executors_that_differ_wait_until_a_restart_has_made_them_agree() {
     let mut cluster = Cluster::of(2);
     cluster.machines[0].count.set(1_000);
     cluster.add(20);
-    assert_eq!((cluster.halted.len(), cluster.checkpoints()), (2, 0));
+    assert_eq!((cluster.halted.len(), cluster.checkpoints()), (0, 0));
     for server in [1, 0] {
         cluster.start(server, Some(Counter::default()));
         cluster.run(5);
     }
-    assert_eq!((cluster.halted.len(), cluster.checkpoints(), cluster.counts()), (2, 1, [20, 20, 0]));
+    assert_eq!((cluster.halted.len(), cluster.checkpoints(), cluster.counts()), (0, 1, [20, 20, 0]));
 }
 
 #[test]
@@ -77,7 +85,11 @@ fn an_upgrade_halts_nobody_and_the_new_version_is_compared_again() {
             cluster.add(2);
         }
         cluster.add(20);
-        assert_eq!((cluster.counts(), cluster.checkpoints(), &*cluster.alarms), ([48; 3], 2, ""));
+        assert_eq!((cluster.counts(), cluster.checkpoints()), ([48; 3], 2));
+        assert!(
+            cluster.alarms.starts_with("a majority runs version 1")
+                && cluster.alarms.ends_with("the upgrade")
+        );
         assert_eq!(cluster.machines[1].restores.get(), u64::from(!is_on_disk));
         cluster.machines[1].count.set(1_000);
         cluster.add(1);
@@ -98,7 +110,7 @@ fn a_wrong_result_just_before_a_crash_is_found_if_the_machine_recalls_it() {
 
 #[test]
 fn a_note_keeps_its_format_and_does_to_a_group_what_it_does_in_the_release_before() {
-    let (version, hash) = (Some(Version { number: 2, since: 3 }), Some((Range { to: 5, from: 4 }, 6)));
+    let (version, hash) = (Some(Version { number: 2, since: 3 }), Some((5, 4, 6)));
     let note = encode(&Entry::Note(Note { server: ServerId(1), version, greets: true, hash }));
     assert_eq!(note, b"\xFFLM\x01\x04\x01\x01\x02\x03\x01\x01\x05\x04\x06");
     let mut group = Cluster::of(3).layer(0).machine(0);
@@ -108,4 +120,24 @@ fn a_note_keeps_its_format_and_does_to_a_group_what_it_does_in_the_release_befor
     assert_eq!(result, b"this cluster merges its groups: use `merged::Client`. Nothing was changed");
     group.freeze().unwrap()(&mut after).unwrap();
     assert_eq!(before, after);
+}
+
+#[test]
+fn an_executor_that_misses_a_verdict_because_it_is_trimmed_takes_the_checkpoint() {
+    let mut cluster = Cluster::of(3);
+    cluster.machines[1].count.set(1_000);
+    cluster.order(6);
+    cluster.step();
+    assert_eq!(cluster.counts(), [6, 1_006, 6]);
+    let (paused, seen) = (cluster.layers[1].take(), cluster.log.len());
+    cluster.run(5);
+    cluster.choose(0, &encode(&Entry::CheckpointWanted).into());
+    cluster.run(5);
+    let checkpoints = cluster.checkpoints();
+    cluster.layers[1] = paused;
+    for (slot, (group, entry)) in (1..).zip(&cluster.log).skip(seen) {
+        cluster.layers[1].as_ref().unwrap().machine(*group).apply(Slot(slot), &entry.0);
+    }
+    cluster.run(5);
+    assert_eq!((checkpoints, cluster.counts(), cluster.halted), (1, [6; 3], vec![]));
 }

@@ -8,7 +8,7 @@ use leasehold::{backup, merged};
 use leasehold_engine::server::Stopped;
 
 use super::trust::{EMPTY, RARELY};
-use super::{Counter, Counters};
+use super::{Counter, Counters, Knobs};
 use crate::support::{Cluster, Ran, Run, TIMEOUT, leasehold, wait_for, wait_until};
 
 impl Counters {
@@ -16,23 +16,14 @@ impl Counters {
     fn begin_dispute(&self) {
         self.add(1, 1);
         self.knobs[&1].error.store(1_000_000, SeqCst);
-        let has_applied = |count| (0..2).all(|id| self.knobs[&id].calls("apply") >= count);
         let is_disputed = || (0..2).all(|id| self.knobs[&id].was_told("differ"));
-        for count in 2..=self.updates() {
-            let _pending = self.nodes[&0].propose("");
-            wait_until("both have applied it", || has_applied(count));
-        }
+        let _pending = self.nodes[&0].propose("");
         wait_until("both raise an alarm", is_disputed);
-    }
-
-    /// How many updates that takes. A group compares every 64 slots.
-    fn updates(&self) -> u64 {
-        if self.cluster.config(0).groups == 1 { 70 } else { 2 }
     }
 
     fn assert_reads_right(&self, id: u8) {
         let value = wait_for("an answer", || self.nodes[&id].read("").wait().ok());
-        assert_eq!(String::from_utf8(value).unwrap(), format!("{} by 0", self.updates()));
+        assert_eq!(String::from_utf8(value).unwrap(), "2 by 0");
     }
 
     fn resolve(&self, id: u8, trusted: &str) -> Ran {
@@ -54,7 +45,7 @@ fn two_copies_in_a_dispute_answer_nothing_and_keep_their_logs_until_the_third_de
             all.cluster.run("status --timeout-ms 200").said().contains("no trusted copy")
         });
         all.start(2);
-        let right = format!("{} by 0", all.updates()).into_bytes();
+        let right = b"2 by 0".to_vec();
         let [of_right, of_wrong] = reads.map(|it| it.wait().ok());
         assert!(of_wrong.is_none_or(|it| it == right) && of_right == Some(right));
         assert_matches!(all.await_end(1).downcast_ref(), Some(Stopped::Diverged(_)));
@@ -68,7 +59,7 @@ fn status_names_a_dispute_and_resolve_ends_it_without_a_third_server() {
     for groups in [1, 2] {
         let mut all = Counters::two_of_three(groups, EMPTY, RARELY);
         all.begin_dispute();
-        let line = "group 0: server 0 is in a dispute with server 1";
+        let line = "group 0: server 0 sees a dispute";
         wait_until("status names it", || all.cluster.run("status --timeout-ms 200").said().contains(line));
         assert!(!all.resolve(0, "0").is_success(), "the server runs");
         all.nodes.clear();
@@ -83,7 +74,7 @@ fn status_names_a_dispute_and_resolve_ends_it_without_a_third_server() {
     }
 }
 
-/// The checkpoint and the log after it give another state than the trusted one, as they do if the wrong copy wrote that checkpoint.
+/// The checkpoint and the log after it give another state than the trusted one.
 #[needs::long]
 #[test]
 fn after_resolve_a_discarded_executor_gets_the_trusted_state_and_not_an_earlier_checkpoint() {
@@ -100,27 +91,6 @@ fn after_resolve_a_discarded_executor_gets_the_trusted_state_and_not_an_earlier_
     let value = wait_for("an answer", || all.nodes[&0].read("").wait().ok());
     let count: u64 = str::from_utf8(&value).unwrap().split(' ').next().unwrap().parse().unwrap();
     assert!(count > 1_000_000, "{count}");
-}
-
-/// The wrong copy may have written that checkpoint.
-#[needs::long]
-#[test]
-fn a_discarded_database_that_lags_is_not_rebuilt_from_the_checkpoint_that_exists_at_its_start() {
-    let mut all = Counters::two_of_three(2, EMPTY, 50);
-    all.start(2);
-    all.assert_like_the_first(2);
-    all.stop(2).unwrap();
-    let checkpoints = |all: &Counters| all.knobs.values().map(|it| it.calls("snapshot")).sum::<u64>();
-    all.add_until("a checkpoint is complete", || checkpoints(&all) > 1);
-    all.add(0, 20);
-    all.nodes.clear();
-    let discarded = "[merged]\ndatabase = \"suspect\"\nwrong_up_to = 18446744073709551615\nversion = 0\nversion_since = 0\n";
-    std::fs::write(all.cluster.data(2).join("trust"), discarded).unwrap();
-    let before = checkpoints(&all);
-    (0..3).for_each(|id| all.start(id));
-    wait_until("the database is replaced", || all.knobs[&2].calls("restore") > 0);
-    assert!(checkpoints(&all) > before);
-    all.assert_like_the_first(2);
 }
 
 #[needs::long]
@@ -153,13 +123,13 @@ fn members_are_changed_while_every_state_machine_hangs() {
 }
 
 #[test]
-fn neither_salvage_nor_recover_forgets_a_dispute() {
-    let mut all = Counters::two_of_three(1, EMPTY, 40);
+fn a_wrong_copy_leaves_no_snapshot_for_a_salvage_and_recover_does_not_forget_a_dispute() {
+    let mut all = Counters::two_of_three(1, EMPTY, 1);
     all.begin_dispute();
     all.nodes.clear();
-    let (scratch, file) = (Arc::default(), all.cluster.directory().join("salvaged"));
-    let salvaged = backup::salvage(&[all.cluster.data(1)], |_| Counter([0; 2], Arc::clone(&scratch)), file);
-    assert!(all.knobs[&1].calls("snapshot") > 0 && scratch.calls("restore") == 0, "{salvaged:?}");
+    let (scratch, file) = (Arc::<Knobs>::default(), all.cluster.directory().join("salvaged"));
+    _ = backup::salvage(&[all.cluster.data(1)], |_| Counter([0; 2], Arc::clone(&scratch)), file).unwrap();
+    assert!(all.knobs[&1].calls("snapshot") > 0 && scratch.shared.load(SeqCst) <= 2);
     all.recover(1);
     all.resolve(1, "0").assert_says(0, &["discards"]);
 }

@@ -34,20 +34,19 @@ impl Clients {
             }
         }
         if !self.are_idle && around.random.one_in(6) && around.choices.take(-around.now) {
-            let (server, counter) = (around.random.below(servers.len()), !around.random.one_in(5));
-            servers[server].propose(counter.into(), around);
+            servers[around.random.below(servers.len())].propose(around);
         }
     }
 }
 
 impl Server {
     /// Submits an update in this server's session, or opens that first.
-    pub(super) fn propose(&mut self, value: u8, around: &mut Surroundings) {
+    pub(super) fn propose(&mut self, around: &mut Surroundings) {
         let Some(process) = &self.process else { return };
         let command = match process.session {
             Some(session) => {
                 let sequence = process.replica.sessions().last(session).unwrap_or(0) + 1;
-                Command::Update(Update { session, sequence, value })
+                Command::Update(Update { session, sequence, value: 0 })
             }
             None if around.now < around.sessions_from => return,
             None => Command::Open { nonce: process.nonce },

@@ -147,8 +147,7 @@ impl Cluster {
         self.around.sessions_from = random.time_up_to(6 * TERM);
         if backups != [None; 2] {
             let setting = &mut self.around.setting;
-            (setting.is_merged, setting.has_database, setting.recalls, setting.has_origin) =
-                Default::default();
+            (setting.is_merged, setting.has_database, setting.has_origin) = Default::default();
             setting.snapshot_slots.get_or_insert(1_000);
         }
         self.restore(backups[0]);

@@ -1,57 +1,28 @@
-//! Knows what was really chosen and what each server has been shown, and judges by that alone.
+//! Knows what was really chosen, and judges by that alone.
 //!
-//! It does not demand what no server can know:
-//! - A wrong copy answers, and its state spreads, until it has seen the hash of a right member differ.
-//! - A mistake is *masked* if its result is never compared, while later results are and agree. A state up to there passes for right.
-//! - A mistake that all members share is masked too, once an heir that has seen no hash differ agrees with a peer. That heir then passes
-//!   for a witness.
-//! - A copy that has restored a peer's snapshot may only repeat that peer, and a database without `recall` loses its results
-//!   at a restart. Neither need be a witness, and the operator must decide unless two or more witnesses outnumber the wrong copies.
-//! - A disputed copy takes and gives no snapshot. So a server that lags behind the leader's log is *stranded*: it cannot know whether the
-//!   slots that it lacks have updates. The operator must decide if a majority needs that server, and cannot trust its copy.
-//! - Behind several leaders, a copy has no hash of the slots before the checkpoint that it has restored, except for its disputed range. A
-//!   difference may lie there, and two copies that dispute different ranges there cannot bear each other out.
-//! - Two servers may begin one read before either can have heard of the other. Behind several leaders, one more may try after a second.
+//! It allows two servers to begin one read before either can have heard of the other. Behind several leaders, one more may try after a second.
 
 use std::collections::BTreeSet;
 
 use litemap::LiteMap;
-use spec::{ServerId, ServerSet, Slot};
+use spec::{ServerId, Slot};
 
 use super::TERM;
-use super::machine::{MARKER, State};
+use super::machine::State;
 use crate::decisions::world::{Place, RunStep};
 
-const WRONG_HALTS: &str = "a wrong copy halts";
-const SPREADS: &str = "a wrong state spreads unnoticed";
-const RESTARTS: &str = "a copy restarts after it has differed";
 const REFUSES: &str = "a foreign database is refused";
-pub(super) const RESOLVES: &str = "the operator ends a dispute";
 const REPEATS_READ: &str = "a second executor begins an overdue read";
 pub(super) const TURNS_AWAY: &str = "a slow read reaches a second server";
-pub(super) const PROBES: [&str; 7] =
-    [REPEATS_READ, WRONG_HALTS, SPREADS, RESTARTS, REFUSES, RESOLVES, TURNS_AWAY];
+pub(super) const PROBES: [&str; 3] = [REPEATS_READ, REFUSES, TURNS_AWAY];
 
 #[derive(Default)]
 pub(super) struct Oracle {
-    /// The right counts after each update.
-    history: LiteMap<Slot, [u64; 2]>,
+    /// The slots of the updates.
+    history: BTreeSet<Slot>,
     acknowledged: Slot,
     /// The reads that have no answer, each with the slot that was acknowledged when it began.
     reads: LiteMap<u64, Slot>,
-    /// For each server, the peers whose hash has differed from that of its present state.
-    warned_by: LiteMap<ServerId, ServerSet>,
-    /// The slot of the only mistake of the run, and the servers that have made or inherited it.
-    mistake: Option<Slot>,
-    pub(super) tainted: ServerSet,
-    masked_to: Slot,
-    /// The copies that have restored a snapshot from after the mistake, and so have no result of that slot.
-    pub(super) skipped_mistake: ServerSet,
-    /// The latest snapshot that a copy has restored.
-    pub(super) restored: Slot,
-    /// The servers that need not be witnesses, and the right ones that have seen another agree since the mistake.
-    pub(super) no_witnesses: ServerSet,
-    seconded: ServerSet,
     /// The servers that execute the slow read and since when, as long as their peers can hear them.
     pub(super) execute_slow_read: Vec<(ServerId, i64)>,
     slow_read_began: Option<i64>,
@@ -96,99 +67,26 @@ impl Oracle {
     }
 
     /// Some replica is the first to deliver each update.
-    pub(super) fn on_chosen(&mut self, slot: Slot, counter: u8) {
-        if slot > self.last() && counter != MARKER {
-            let mut counts = self.counts_at(slot);
-            counts[usize::from(counter)] += 1;
-            self.history.insert(slot, counts);
-        }
-    }
-
-    /// The slot of the last update.
-    pub(super) fn last(&self) -> Slot {
-        self.history.last().map_or(Slot::NONE, |(&slot, _)| slot)
-    }
-
-    fn counts_at(&self, slot: Slot) -> [u64; 2] {
-        self.history.iter().rfind(|(at, _)| **at <= slot).map_or([0; 2], |(_, &counts)| counts)
+    pub(super) fn on_chosen(&mut self, slot: Slot) {
+        self.history.insert(slot);
     }
 
     pub(super) fn is_right(&self, state: State) -> bool {
-        !state.is_foreign && state.counts == self.counts_at(state.slot)
+        !state.is_foreign && state.count == self.history.range(..=state.slot).count() as u64
     }
 
-    /// A server has a peer's hash of a range, and another one of its own.
-    pub(super) fn on_difference(&mut self, server: ServerId, peer: ServerId, slot: u64) {
-        let peers = self.warned_by.entry(server).or_default();
-        if !peers.contains(peer) {
-            peers.insert(peer);
-            self.tell(
-                Place::Arrow { from: peer.0, to: server.0 },
-                format!("server {server} finds that its hash of slot {slot} differs from server {peer}'s"),
-            );
-        }
-    }
-
-    /// The same, and the two are equal. The server knows of these `members`.
-    pub(super) fn on_agreement(&mut self, server: ServerId, peer: ServerId, slot: Slot, members: ServerSet) {
-        match [server, peer].map(|it| self.tainted.contains(it)) {
-            _ if self.mistake.is_none_or(|it| slot < it) => {}
-            [false, false] => self.seconded.insert(server),
-            [true, true] if self.has_differed(server) || !members.without(self.tainted).is_empty() => {}
-            _ if self.warned_by.get(&server).is_some_and(|it| it.contains(peer)) => {}
-            _ => self.masked_to = self.masked_to.max(slot),
-        }
-    }
-
-    fn is_masked(&self, state: State) -> bool {
-        state.slot <= self.masked_to || self.has_masked_heir()
-    }
-
-    /// Whether two wrong copies can pass for two witnesses.
-    fn has_masked_heir(&self) -> bool {
-        self.masked_to > Slot::NONE && self.tainted.len() > 1
-    }
-
-    /// Whether a peer's hash has differed from that of a server's present state.
-    pub(super) fn has_differed(&self, server: ServerId) -> bool {
-        self.warned_by.contains_key(&server)
-    }
-
-    /// Whether a server has differed from a copy that has nothing of the mistake.
-    fn knows_better(&self, server: ServerId) -> bool {
-        self.warned_by.get(&server).is_some_and(|peers| !peers.without(self.tainted).is_empty())
-    }
-
-    /// Nothing is left that could remind a server of a difference, or its state is another one now.
-    pub(super) fn forget_warnings(&mut self, server: ServerId) {
-        self.warned_by.remove(&server);
-    }
-
-    pub(super) fn on_start(&mut self, server: ServerId, has_lost_results: bool) {
-        if has_lost_results {
-            self.no_witnesses.insert(server);
-        }
-        self.tell(Place::At(server.0), format!("server {server} starts"));
-        self.reached.extend(self.warned_by.contains_key(&server).then_some(RESTARTS));
-    }
-
-    /// Something that rests on a state leaves a server. A mistake that the server cannot know of is excused.
+    /// Something that rests on a state leaves a server.
     pub(super) fn on_leaving(&mut self, server: ServerId, what: &str, state: State) {
-        let fault = match () {
-            () if self.is_right(state) => return,
-            () if state.is_foreign => "another cluster's state has left a server",
-            () if !self.tainted.contains(server) => "a state has left a server that no log gives",
-            () if self.is_masked(state) => return,
-            () if self.knows_better(server) => {
-                "a wrong state has left a server that has seen a right hash differ"
-            }
-            () => return,
-        };
-        self.tell(
-            Place::At(server.0),
-            format!("server {server} gives {what} from its state of slot {}", state.slot),
-        );
-        self.fail(fault);
+        if !self.is_right(state) {
+            self.tell(
+                Place::At(server.0),
+                format!("server {server} gives {what} from its state of slot {}", state.slot),
+            );
+            self.fail(match state.is_foreign {
+                true => "another cluster's state has left a server",
+                false => "a state has left a server that no log gives",
+            });
+        }
     }
 
     pub(super) fn on_result(&mut self, server: ServerId, slot: Slot, state: State) {
@@ -228,58 +126,10 @@ impl Oracle {
         self.execute_slow_read.push((server, now));
     }
 
-    /// A state machine's database is overwritten by a snapshot.
-    pub(super) fn on_overwrite(&mut self, server: ServerId, old: State, new: State) {
+    /// A state is overwritten by a snapshot.
+    pub(super) fn on_overwrite(&mut self, old: State) {
         if old.is_foreign {
             self.fail("another cluster's database is overwritten");
-        }
-        let has_differed =
-            self.warned_by.contains_key(&server) && !self.tainted.union(self.seconded).contains(server);
-        if has_differed
-            && !self.is_right(new)
-            && !self.is_masked(new)
-            && self.mistake.is_some_and(|it| old.slot >= it)
-        {
-            self.fail("a right database is overwritten by the wrong state that it has differed from");
-        }
-    }
-
-    /// A server goes on from another's snapshot, if only from the hash in it.
-    pub(super) fn on_inherit(&mut self, server: ServerId, state: State) {
-        self.no_witnesses.insert(server);
-        if !self.is_right(state) {
-            self.reached.insert(SPREADS);
-            self.tainted.insert(server);
-        }
-    }
-
-    pub(super) fn on_restore(&mut self, server: ServerId, slot: Slot) {
-        self.restored = self.restored.max(slot);
-        if self.mistake.is_some_and(|it| it <= slot) {
-            self.skipped_mistake.insert(server);
-        }
-    }
-
-    pub(super) fn on_miscount(&mut self, server: ServerId, slot: Slot) {
-        self.tell(Place::At(server.0), format!("server {server} miscounts in slot {slot}"));
-        self.tainted.insert(server);
-        self.mistake = Some(slot);
-    }
-
-    /// A copy sees no reason to halt, although the hashes of these peers differ from its own, among so many servers.
-    pub(super) fn on_going_on(&mut self, against: ServerSet, servers: u8) {
-        let right = against.without(self.tainted);
-        if self.tainted.len() == 1 && 2 * right.len() > servers && right.without(self.no_witnesses).len() >= 2
-        {
-            self.fail("a wrong copy goes on, although a majority with two witnesses differs from it");
-        }
-    }
-
-    pub(super) fn on_halt(&mut self, server: ServerId) {
-        self.tell(Place::At(server.0), format!("server {server} halts as diverged"));
-        self.reached.insert(WRONG_HALTS);
-        if !self.tainted.contains(server) && !self.has_masked_heir() {
-            self.fail("a right copy has halted");
         }
     }
 

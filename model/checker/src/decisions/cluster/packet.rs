@@ -1,8 +1,6 @@
 //! What servers send each other.
 
-use spec::internal::copies::{Claim, Range};
 use spec::internal::fencing::{Fenced, LogReport};
-use spec::internal::handover::Doubt;
 use spec::{Incarnation, Message, ServerId, Slot};
 
 use super::machine::Image;
@@ -27,10 +25,8 @@ pub(super) enum Packet {
     TimeoutNow,
     Heartbeat {
         applied: Slot,
-        doubt: Option<Doubt>,
-        votes: bool,
+        could_lead: bool,
     },
-    Hash(Range, Claim),
     SlowRead(u64),
     SnapshotAsk(Slot),
     Snapshot(Box<Image>),

@@ -139,7 +139,6 @@ impl Peers {
             _ if !self.greeted.contains(peer) || fence.incarnation().is_none() => {
                 self.greet(peer, true, around);
             }
-            (_, Packet::Hash(..)) if !self.lineage.may_compare_with(peer) => {}
             _ => {
                 let is_history = match packet {
                     Packet::Protocol(message) => brings_history(message),

@@ -4,7 +4,7 @@ use litemap::LiteMap;
 use spec::internal::apply::{MadeBy, StoredTrust};
 use spec::internal::change_of_disks;
 use spec::internal::checkpoint::begin_recovery;
-use spec::internal::handover::{self, Doubt, Handover};
+use spec::internal::handover::{self, Handover};
 use spec::internal::lineage::needs_claim;
 use spec::{
     Change, Command, Config, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Outcome, Paxos,
@@ -13,11 +13,11 @@ use spec::{
 
 use super::disk::Disk;
 use super::host::{Host, Task};
-use super::machine::{Image, MARKER, Machine};
+use super::machine::{Image, Machine};
 use super::packet::{Packet, Sender};
 use super::peers::Peers;
 use super::surroundings::Surroundings;
-use super::{DISPUTED_STATE_SENT, DOUBTED_LEADER_STAYS, HUNG_LEADER_STAYS, NO_PROBE, TERM};
+use super::{DOUBTED_LEADER_STAYS, HUNG_LEADER_STAYS, NO_PROBE, TERM};
 use crate::decisions::world::Place;
 
 pub(super) const HEARTBEAT: i64 = TERM / 2;
@@ -39,7 +39,6 @@ pub(super) struct Process {
     pub(super) session: Option<SessionId>,
     /// The peers that could lead, each with its applied slot and the time of its heartbeat.
     fit: LiteMap<ServerId, (Slot, i64)>,
-    peer_starts: LiteMap<ServerId, u64>,
     /// The least slot of a snapshot that a peer has asked for.
     asked: Slot,
 }
@@ -65,7 +64,7 @@ impl Server {
     }
 
     fn start(&mut self, around: &mut Surroundings) {
-        around.oracle.on_start(self.id, !around.setting.recalls && self.machine.state.slot > Slot::NONE);
+        around.oracle.tell(Place::At(self.id.0), format!("server {} starts", self.id));
         self.starts += 1;
         self.disk.boots += 1;
         let Disk { incarnation, trust, .. } = self.disk;
@@ -96,21 +95,9 @@ impl Server {
         let mut effects = Effects::new();
         let replica = Replica::start(config, Paxos, durable, LocalTime(around.now), &mut effects)
             .expect("majorities are safe");
-        let (timers, held, session, fit, peer_starts, asked) = Default::default();
-        let process = Process {
-            sender,
-            peers,
-            replica,
-            host,
-            timers,
-            unsynced,
-            held,
-            nonce,
-            session,
-            fit,
-            peer_starts,
-            asked,
-        };
+        let (timers, held, session, fit, asked) = Default::default();
+        let process =
+            Process { sender, peers, replica, host, timers, unsynced, held, nonce, session, fit, asked };
         self.process.insert(process).carry_out(effects, around);
     }
 
@@ -146,30 +133,23 @@ impl Server {
     pub(super) fn receive(&mut self, from: Sender, packet: Packet, around: &mut Surroundings) {
         self.survives(around);
         let Some(process) = &mut self.process else { return };
-        let Sender { server: peer, incarnation, start, .. } = from;
+        let Sender { server: peer, incarnation, .. } = from;
         process.peers.store_lineage(&process.replica, &mut self.disk, around);
         let packet = process.peers.take_claim(peer, packet);
         let is_admitted = process.peers.admits(from, &packet, around);
         process.peers.store_lineage(&process.replica, &mut self.disk, around);
         if !is_admitted {
             return;
-        } else if process.peer_starts.insert(peer, start) != Some(start) {
-            process.host.on_peer_start(peer);
         }
         match packet {
             Packet::Protocol(message) => {
                 process.give(Input::Receive { from: peer, incarnation, message }, around);
             }
             Packet::TimeoutNow => process.give(Input::Campaign, around),
-            Packet::Heartbeat { applied, doubt, votes } => {
-                process.fit.remove(&peer);
-                if let Some(doubt) = doubt {
-                    process.host.hashes.disputed.insert(peer, doubt.slot.0);
-                } else if votes {
-                    process.fit.insert(peer, (applied, around.now));
-                }
+            Packet::Heartbeat { applied, could_lead: true } => {
+                _ = process.fit.insert(peer, (applied, around.now));
             }
-            Packet::Hash(range, claim) => process.host.on_claim(peer, range, claim),
+            Packet::Heartbeat { .. } => _ = process.fit.remove(&peer),
             Packet::SlowRead(read) => {
                 process.host.slow_reads.on_notice(
                     read,
@@ -180,7 +160,7 @@ impl Server {
             }
             Packet::SnapshotAsk(least) => process.send_snapshot(peer, least, &self.disk, around),
             Packet::Snapshot(image) => {
-                process.on_snapshot(peer, *image, &self.machine, &mut self.disk, around);
+                process.on_snapshot(peer, *image, &mut self.disk, around);
             }
             Packet::IndexAsk(start) => {
                 process.give(Input::Read(FIRST_INDEX_READ * start + u64::from(peer.0)), around);
@@ -201,7 +181,6 @@ impl Server {
         }
         let heard = process.fit.iter().filter(|(_, it)| around.now - it.1 < 2 * TERM).map(|(&peer, _)| peer);
         process.host.executors = heard.chain([self.id]).collect();
-        process.host.set_members(process.replica.epoch().membership.members().collect());
         process.host.work(&mut self.machine, around);
         // The database is now ahead of the log and of the file `trust`.
         self.survives(around);
@@ -213,14 +192,12 @@ impl Server {
         }
         self.disk.records.append(&mut process.unsynced);
         process.held.drain(..).for_each(|(to, it)| around.send(process.sender, to, Packet::Protocol(it)));
-        let must_stop =
-            process.host.compare(process.replica.epoch().membership.voters, &self.machine, around);
         self.disk.trust = process.host.applier.trust();
-        if must_stop {
-            if process.host.applier.refusal().is_some() && around.provenance.left_over.contains(self.id) {
+        if process.host.applier.refusal().is_some() {
+            around.oracle.on_refusal(self.id, self.machine.state);
+            if around.provenance.left_over.contains(self.id) {
                 around.provenance.stopped_for_good.insert(self.id);
             }
-            process.host.send_hashes(process.replica.history().base(), around);
             return self.stop(around);
         }
         process.take_snapshot(&self.machine, &mut self.disk, around);
@@ -230,10 +207,7 @@ impl Server {
             if let Some((from, image)) =
                 around.checkpoint.clone().filter(|it| it.1.protocol.slot <= process.replica.applied())
             {
-                process.on_snapshot(from, image, &self.machine, &mut self.disk, around);
-            }
-            if around.setting.is_merged && process.session.is_some() {
-                process.host.applier.on_latest_checkpoint(process.replica.history().base());
+                process.on_snapshot(from, image, &mut self.disk, around);
             }
             if let Some(change) = change_of_disks(&Paxos, &process.replica) {
                 let change = Change { nonce: around.now.unsigned_abs(), ..change };
@@ -242,8 +216,8 @@ impl Server {
             if process.hand_over(around) {
                 self.restless_at = around.now;
             }
-            if process.session.is_none() || process.host.needs_marker() {
-                self.propose(MARKER, around);
+            if process.session.is_none() {
+                self.propose(around);
             }
         }
     }
@@ -283,10 +257,10 @@ impl Process {
 
     fn deliver(&mut self, delivery: &Delivery<u8>, around: &mut Surroundings) {
         match *delivery {
-            Delivery::Apply { slot, value, .. } => {
-                around.oracle.on_chosen(slot, value);
+            Delivery::Apply { slot, .. } => {
+                around.oracle.on_chosen(slot);
                 self.host.reach(Slot(slot.0 - 1));
-                self.host.push(Task::Apply(slot, value));
+                self.host.push(Task::Apply(slot));
             }
             Delivery::Answer { outcome: Outcome::Opened(session), .. } if self.session.is_none() => {
                 self.session = Some(session);
@@ -304,11 +278,12 @@ impl Process {
     fn send_heartbeat(&mut self, around: &mut Surroundings) {
         let (applier, base) = (self.host.applier, self.replica.history().base());
         let is_voter = self.replica.epoch().membership.voters.contains(self.sender.server);
-        let (doubt, votes) = (Doubt::of(&applier), is_voter && self.replica.recovering().is_none());
-        around.broadcast(self.sender, &Packet::Heartbeat { applied: applier.position(), doubt, votes });
-        self.host.send_hashes(base, around);
+        let could_lead = is_voter && self.replica.recovering().is_none() && !self.host.is_unfit();
+        around.broadcast(self.sender, &Packet::Heartbeat { applied: applier.position(), could_lead });
         if let Some(least) = applier.wanted_snapshot() {
-            self.host.send_to_members(&Packet::SnapshotAsk(least.max(base.next())), around);
+            // A removed server is asked for no snapshot.
+            let members = self.replica.epoch().membership.members().filter(|&it| it != self.sender.server);
+            members.for_each(|to| around.send(self.sender, to, Packet::SnapshotAsk(least.max(base.next()))));
         }
         if applier.needs_log_end() {
             around.broadcast(self.sender, &Packet::IndexAsk(self.sender.start));
@@ -321,14 +296,14 @@ impl Process {
             return false;
         }
         let (variant, now, history) = (around.variant, around.now, self.replica.history());
-        let doubt = Doubt::of(&self.host.applier).filter(|_| !variant.is(DOUBTED_LEADER_STAYS));
+        let is_unfit = self.host.is_unfit() && !variant.is(DOUBTED_LEADER_STAYS);
         let waited = if variant.is(HUNG_LEADER_STAYS) { Span::ZERO } else { self.host.delay(now) };
         let keeps_up = |applied: Slot, at| {
             now < at + TERM && applied >= history.base() && applied.0 + 4 >= history.committed().0
         };
         let voters = self.fit.iter().filter(|(_, it)| keeps_up(it.0, it.1)).map(|(&voter, it)| (it.0, voter));
         match handover::decide(
-            doubt,
+            is_unfit,
             (waited, HUNG_AFTER),
             (self.host.applier.position(), history.last()),
             voters,
@@ -358,8 +333,7 @@ impl Process {
         };
         let (base, slot) = (self.replica.history().base(), self.replica.applied());
         let is_asked = base < self.asked && self.asked <= slot;
-        let is_unconfirmed = is_merged && !self.host.copies.confirm(slot.0);
-        let is_due = slot.0 >= base.0 + every * if is_unconfirmed { 2 } else { 1 };
+        let is_due = slot.0 >= base.0 + every;
         if (is_due || is_asked)
             && (!is_merged || self.leads())
             && let Some(image) = self.host.freeze(&self.replica, machine, around)
@@ -379,10 +353,7 @@ impl Process {
 
     fn send_snapshot(&mut self, to: ServerId, least: Slot, disk: &Disk, around: &mut Surroundings) {
         let is_shared = around.setting.is_merged;
-        let may_send =
-            |slot| is_shared || disk.trust.vouches_for(slot) || around.variant.is(DISPUTED_STATE_SENT);
-        let Some((_, image)) = disk.images.iter().rfind(|(slot, _)| **slot >= least && may_send(**slot))
-        else {
+        let Some((_, image)) = disk.images.iter().rfind(|(slot, _)| **slot >= least) else {
             self.asked = least;
             return;
         };
@@ -392,14 +363,7 @@ impl Process {
         around.send(self.sender, to, Packet::Snapshot(Box::new(image.clone())));
     }
 
-    fn on_snapshot(
-        &mut self,
-        from: ServerId,
-        mut image: Image,
-        machine: &Machine,
-        disk: &mut Disk,
-        around: &mut Surroundings,
-    ) {
+    fn on_snapshot(&mut self, from: ServerId, image: Image, disk: &mut Disk, around: &mut Surroundings) {
         let (slot, is_merged) = (image.protocol.slot, around.setting.is_merged);
         let is_needed = slot > self.replica.applied() || self.host.applier.lacks_state();
         if slot <= self.replica.history().base()
@@ -407,26 +371,19 @@ impl Process {
         {
             return;
         }
-        image.inherited = slot.0;
         if is_needed {
             around.oracle.tell(
                 Place::Arrow { from: from.0, to: self.sender.server.0 },
                 format!("server {} gets the snapshot of slot {slot} from server {from}", self.sender.server),
             );
-            self.host.push(Task::Restore { image: Box::new(image.clone()), is_own: false });
-        }
-        if !is_merged {
-            // A group's server will restore whatever it has stored.
-            if around.setting.has_database && machine.state.slot < image.state.slot {
-                around.oracle.on_overwrite(self.sender.server, machine.state, image.state);
-            }
-            around.oracle.on_inherit(self.sender.server, image.state);
+            self.host.push(Task::Restore(Box::new(image.clone())));
         }
         self.install(image, disk, around);
     }
 
     fn install(&mut self, image: Image, disk: &mut Disk, around: &mut Surroundings) {
         self.give(Input::Install(image.protocol.clone()), around);
+        disk.trust = self.host.applier.trust();
         disk.images.insert(image.protocol.slot, image);
         disk.records.append(&mut self.unsynced);
     }

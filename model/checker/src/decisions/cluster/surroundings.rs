@@ -13,15 +13,11 @@ use crate::decisions::world::Variant;
 use crate::random::Random;
 use crate::shorten::Choices;
 
-/// Is added to the number of a run for its second take.
-pub(super) const SECOND_TAKE: u64 = 1_000_000;
-
 #[derive(Clone, Copy)]
 pub(super) struct Setting {
     pub(super) servers: u8,
     pub(super) is_merged: bool,
     pub(super) has_database: bool,
-    pub(super) recalls: bool,
     pub(super) has_origin: bool,
     /// None if the state machine takes no snapshots.
     pub(super) snapshot_slots: Option<u64>,
@@ -36,7 +32,7 @@ pub(super) struct Surroundings {
     pub(super) checkpoint: Option<(ServerId, Image)>,
     /// What each tick draws from.
     seed: u64,
-    /// A fault has its time as its key, a power failure that time after the end of the faults, and an update the negative time.
+    /// A fault has its time as its key, and an update the negative time.
     pub(super) choices: Choices,
     pub(super) oracle: Oracle,
     pub(super) provenance: Provenance,
@@ -46,21 +42,17 @@ pub(super) struct Surroundings {
     pub(super) is_lossy: bool,
     /// A server that hears nobody and is not heard, and until when.
     pub(super) cut: Option<(ServerId, i64)>,
-    /// A run with a dispute is taken a second time, and then the power fails during that dispute.
-    pub(super) has_disputed: bool,
-    pub(super) fails_power: bool,
     in_flight: Vec<(i64, (Sender, ServerId, Packet))>,
 }
 
 impl Surroundings {
     pub(super) fn new((seed, number): (u64, u64), variant: Variant, choices: Choices) -> Self {
-        let (mut random, fails_power) = (Random::new(seed, number % SECOND_TAKE), number >= SECOND_TAKE);
+        let mut random = Random::new(seed, number);
         let has_database = !random.one_in(3);
         let setting = Setting {
             servers: random.pick(&[3, 3, 3, 5]),
             is_merged: random.one_in(3),
             has_database,
-            recalls: has_database && random.one_in(2),
             has_origin: has_database && random.one_in(2),
             snapshot_slots: random.pick(&[None, Some(3), Some(10), Some(1_000)]),
         };
@@ -78,8 +70,6 @@ impl Surroundings {
             provenance: Provenance::default(),
             sessions_from: 0,
             cut: None,
-            has_disputed: false,
-            fails_power,
             in_flight: Vec::new(),
         }
     }
@@ -116,12 +106,10 @@ impl Surroundings {
 impl Display for Setting {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let order = if self.is_merged { "the merged order" } else { "a group" };
-        let place = match (self.has_database, self.recalls, self.has_origin) {
-            (false, ..) => "memory",
-            (true, false, false) => "a database",
-            (true, true, false) => "a database with `recall`",
-            (true, false, true) => "a database with `origin`",
-            (true, true, true) => "a database with `recall` and `origin`",
+        let place = match (self.has_database, self.has_origin) {
+            (false, _) => "memory",
+            (true, false) => "a database",
+            (true, true) => "a database with `origin`",
         };
         write!(f, "{} copies in {order} keep their state in {place}, ", self.servers)?;
         match self.snapshot_slots {

@@ -32,9 +32,8 @@ impl Cluster {
             () => "",
         };
         let lineage = server.disk.lineage.map_or("no lineage".into(), |it| format!("the lineage {it:x}"));
-        let dispute = if server.disk.trust.dispute().is_some() { ", and notes a dispute" } else { "" };
         format!(
-            "{role}. Its state machine is at slot {}{quality}. Its disk has {} records and {lineage}{dispute}.",
+            "{role}. Its state machine is at slot {}{quality}. Its disk has {} records and {lineage}.",
             state.slot,
             server.disk.records.len()
         )

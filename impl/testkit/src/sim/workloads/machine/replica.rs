@@ -47,7 +47,7 @@ pub struct Replica {
     burden: Burden,
     mistake: Rc<Mistake>,
     remains: Remains,
-    /// Whether the server has accepted the machine's own disk, and so must not take it back to an older state.
+    /// Whether this start has added an update to the machine's own disk. Until then it may go back to a snapshot, for want of verdicts.
     is_accepted: bool,
     /// The notes on the latest update.
     notes: Vec<u8>,
@@ -170,6 +170,7 @@ impl StateMachine for Replica {
             self.take_snapshot();
         }
         self.cost.charge(self.burden.time(self.server, id));
+        self.is_accepted = true;
         self.mistake.on_update(self.server, slot);
         self.mistake.mark(self.server, None, self.burden.pad(id, result))
     }
@@ -187,7 +188,6 @@ impl StateMachine for Replica {
     }
 
     fn set_origin(&mut self, origin: u64) {
-        self.is_accepted = true;
         self.write(|it| it.write("set_origin", |machine| machine.set_origin(origin)));
     }
 
