@@ -32,7 +32,7 @@ pub struct Trust {
     /// This copy was overruled about this slot, and needs a snapshot that covers it. The log would not give the results of another version
     /// or of the copy that the operator trusts, and a database that lost its results later would be held to its wrong report.
     overruled_at: Option<Slot>,
-    /// See [`Seat::trusted_up_to`].
+    /// No verdict up to here outvotes this copy: the operator trusts it, or a snapshot has replaced the state that was overruled.
     trusted_up_to: Option<Slot>,
     /// The split that this copy has last seen, until it has seen the verdict.
     split: Option<Doubt>,
@@ -339,8 +339,9 @@ impl Applier {
             RestorePlan::Nothing => return self.lacks_state |= !self.has_passed(slot),
             RestorePlan::Head => {}
             RestorePlan::All => {
-                (self.trust.database, self.trust.overruled_at, self.lacks_state) =
-                    (Database::Own, None, false);
+                (self.trust.database, self.lacks_state) = (Database::Own, false);
+                // The merged order may keep the lost round after its checkpoint, so a later start may pass that verdict again.
+                self.trust.trusted_up_to = self.trust.trusted_up_to.max(self.trust.overruled_at.take());
                 self.trust.version_since = self.trust.version_since.min(slot);
                 self.trust.audited_up_to = self.on_disk.map(|_| slot);
                 self.on_disk = self.on_disk.map(|_| Slot::NONE);
