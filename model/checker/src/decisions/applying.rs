@@ -314,7 +314,8 @@ impl State {
 
 /// Has a copy pass a verdict that differs from its latest result.
 fn outvote(applier: &mut Applier) {
-    let (mut audit, point, server) = (Audit::settled_at(Slot::NONE, 0), applier.position(), ServerId(1));
+    let (point, server) = (applier.position(), ServerId(1));
+    let mut audit = Audit::settled_at(Slot(point.0 - 1), 0);
     audit.on_update(point, Some(1));
     let report =
         Report { server, among: [server].into_iter().collect(), digest: Digest { version: 0, hash: 2 } };
