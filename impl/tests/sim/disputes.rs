@@ -1,5 +1,7 @@
 //! The course of a dispute, for the simulations `machines` and `merged`.
 
+use std::cell::Cell;
+
 use leasehold::sim::{Fault, Findings, Plan};
 use leasehold_engine::clock::millis;
 use leasehold_engine::server::Server;
@@ -39,7 +41,8 @@ fn is_disputed(world: &World, server: usize) -> bool {
 }
 
 /// One copy errs while server 2 is down. The two that differ crash at random times, and then server 2 starts. The fault budget counts
-/// on the two right copies. The wrong one must halt, and be right after its next start.
+/// on the two right copies. The wrong one must halt, and be right after its next start. If it has lost its log meanwhile, a peer's snapshot
+/// may replace its state before it sees the verdict.
 pub(super) fn run(world: World, mistake: &Mistake) -> Result<Findings, String> {
     let world = &mut calmed(world);
     let wrong = usize::from(world.rng.percent(50));
@@ -57,8 +60,14 @@ pub(super) fn run(world: World, mistake: &Mistake) -> Result<Findings, String> {
         run_until(world, "time passes", |it| it.now > then)?;
     }
     world.servers[2].starts_at = world.now;
+    let has_lost_log = Cell::new(false);
     run_until(world, "the wrong copy halts", |it| {
-        mistake.has_halted.get() || !it.servers[wrong].may_diverge
+        let report = it.servers[wrong].process.as_ref().and_then(Server::report);
+        has_lost_log.update(|has| has || report.as_ref().is_some_and(|it| !it.status.votes()));
+        let has_fetched =
+            report.is_some_and(|it| it.status.counters.snapshots_fetched > 0 && it.is_serving());
+        let is_replaced = has_lost_log.get() && has_fetched && !mistake.is_in_state.get();
+        mistake.has_halted.get() || !it.servers[wrong].may_diverge || is_replaced
     })?;
     mistake.has_halted.set(true);
     world.end(wrong, Fault::Kill, millis(300));
