@@ -2,6 +2,7 @@
 
 use leasehold::sim::{Fault, Plan};
 use leasehold_engine::clock::{NANOS_PER_MILLI, millis};
+use leasehold_testkit::sim::hardware::space::AMPLE_BYTES;
 use leasehold_testkit::sim::world::World;
 use leasehold_testkit::sim::world::workload::Pace;
 
@@ -12,8 +13,9 @@ fn run_for(world: &mut World, ms: i64) {
 }
 
 /// Busy servers that take no snapshot unless their disks are short.
-fn busy(servers: u8) -> World {
+fn busy(servers: u8, seed: u64, disk_bytes: u64) -> World {
     let plan = Plan {
+        seed,
         servers,
         clients: 3,
         sessions: 1_000,
@@ -23,6 +25,7 @@ fn busy(servers: u8) -> World {
     };
     let mut world = calmed(ledger_world(&plan));
     world.heal();
+    world.servers.iter().for_each(|server| server.hardware.borrow_mut().space.capacity = disk_bytes);
     run_until(&mut world, 2_000);
     world.workload.set_pace(Pace::Fast, world.now);
     world
@@ -32,13 +35,14 @@ fn snapshots(world: &World, server: usize) -> u64 {
     world.servers[server].process.as_ref().unwrap().status(0).unwrap().counters.snapshots
 }
 
+#[needs::long]
 #[test]
 fn disks_that_fill_together_are_freed_again_and_again() {
-    for (servers, down, write_ms) in [(3, 0, 1), (3, 0, 200), (3, 1, 50), (5, 2, 50)] {
-        let mut world = busy(servers);
+    let cases = [(3, 0, 1), (3, 0, 200), (3, 1, 50), (5, 2, 50)];
+    for (seed, (servers, down, write_ms)) in (1..=2).flat_map(|seed| cases.map(|it| (seed, it))) {
+        let mut world = busy(servers, seed, 40_000);
         for server in &world.servers {
-            let mut hardware = server.hardware.borrow_mut();
-            (hardware.space.capacity, hardware.snapshots.takes) = (40_000, Some(millis(write_ms)));
+            server.hardware.borrow_mut().snapshots.takes = Some(millis(write_ms));
         }
         (0..down).for_each(|server| world.end(server, Fault::Kill, millis(3_600_000)));
         for _ in 0..5 {
@@ -47,7 +51,7 @@ fn disks_that_fill_together_are_freed_again_and_again() {
             let gained = (world.findings.acknowledged - acknowledged, snapshots(&world, 2) - snapshot);
             assert!(
                 gained.0 > 20 && gained.1 > 0,
-                "{servers} servers, {down} down, {write_ms} ms: {gained:?}"
+                "seed {seed}, {servers} servers, {down} down, {write_ms} ms: {gained:?}"
             );
         }
     }
@@ -55,7 +59,7 @@ fn disks_that_fill_together_are_freed_again_and_again() {
 
 #[test]
 fn an_idle_cluster_writes_no_reports() {
-    let mut world = busy(3);
+    let mut world = busy(3, 1, AMPLE_BYTES);
     run_for(&mut world, 500);
     let ends = [3_000, 10_000].map(|ms| {
         let until = world.now + millis(ms).0;

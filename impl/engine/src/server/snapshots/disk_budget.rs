@@ -5,8 +5,10 @@
 //! 1. Its storage [saves space](Storage::save_space), and it closes older snapshots that peers are still fetching.
 //! 2. It *compacts*: every group takes a snapshot, so that the whole log can be trimmed. It does so again whenever the log has
 //!    taken half of the room that was left.
-//! 3. It stands aside while those snapshots are written, so that the log does not take their room. A frozen state that waits for its
-//!    verdict needs the log, so for such a state the server only holds back updates.
+//! 3. It stands aside while those snapshots are written, so that the log does not take their room.
+//!
+//! A frozen state that waits for its verdict needs the log, and its record will repeat all that is logged meanwhile. So while room is
+//! short, the server holds back updates until the verdict.
 //!
 //! If the disk is too small even then, the server says what it lacks, and goes on until the disk is full. To stop earlier would also
 //! stop the deletions that can make a snapshot fit.
@@ -25,6 +27,8 @@ const LOOK_EVERY: Span = millis(250);
 /// The least time between two alarms of one kind.
 const ALARM_EVERY: Span = millis(600_000);
 const MARGIN_BYTES_MAX: u64 = 16 << 20;
+/// A verdict can take two rounds, and each report waits behind the updates that a program has in flight.
+const VERDICT_BYTES_MAX: u64 = 512 << 20;
 
 /// The room for snapshot records, and for the writes that are under way when the server stands aside.
 fn margin(space: Space) -> u64 {
@@ -57,8 +61,8 @@ struct Needs {
     snapshots: u64,
     /// The part of that for the snapshots that are being written, if there are any.
     under_way: Option<u64>,
-    /// The part for those that wait for their verdict, if there are any.
-    unconfirmed: Option<u64>,
+    /// Whether a frozen state waits for its verdict.
+    awaits_verdict: bool,
     /// For the snapshots of peers that could not be fetched.
     fetches: u64,
 }
@@ -73,7 +77,7 @@ impl Needs {
             if group.works_on_snapshot() {
                 *needs.under_way.get_or_insert(0) += own;
             } else if group.snapshots.is_writing_own() {
-                *needs.unconfirmed.get_or_insert(0) += own;
+                needs.awaits_verdict = true;
             }
             if !group.is_receiving() {
                 needs.fetches += fetch;
@@ -87,9 +91,11 @@ impl Needs {
         self.snapshots.max(self.fetches) + margin(space)
     }
 
-    /// The free space below which room is short: the log goes on growing while the snapshots are written.
+    /// The free space below which room is short: the log goes on growing until the frozen states have their verdict, and while they
+    /// are written.
     fn ample(&self, space: Space) -> u64 {
-        self.reserve(space) + self.snapshots / 2 + margin(space)
+        let until_verdict = (space.total / 8).min(VERDICT_BYTES_MAX);
+        self.reserve(space) + until_verdict + self.snapshots / 2 + margin(space)
     }
 }
 
@@ -147,9 +153,7 @@ impl DiskBudget {
         let margins = if self.stands_aside { 2 } else { 1 };
         let is_tight = space.free < needs.under_way.unwrap_or(0) + margins * margin(space);
         self.stands_aside = is_tight && (needs.under_way.is_some() || self.stands_aside && is_busy);
-        let spares = needs
-            .unconfirmed
-            .is_some_and(|it| space.free < needs.under_way.unwrap_or(0) + it + 2 * margin(space));
+        let spares = is_short && needs.awaits_verdict;
         groups.hosted_mut().for_each(|group| group.host.spares_disk = spares);
         if is_short {
             close_older_snapshots(groups, journal.storage());
@@ -160,7 +164,7 @@ impl DiskBudget {
         if is_short && is_measurable && self.compacted_at.is_none_or(|at| logged >= at + growth) {
             self.compacted_at = Some(logged);
             begin_compaction(groups, journal);
-        } else if !is_busy && needs.unconfirmed.is_none() {
+        } else if !is_busy && !needs.awaits_verdict {
             alarms.extend(self.note_lacking(needs.reserve(space).saturating_sub(space.free), groups, now));
             if space.free / 2 >= needs.ample(space) {
                 (self.is_saving, self.compacted_at) = (false, None);
