@@ -6,7 +6,7 @@
 //! - `leader, full window`: like `leader`, with as many updates in flight as the window allows, so that every call
 //!   finds the leader's tables full.
 //! - `acceptor`: two calls per update: the Propose and the commit notice.
-//! - `leader, batches` and `acceptor, batches`: the same inputs, 256 at a time, as a loaded server gives them.
+//! - `leader, bundles` and `acceptor, bundles`: 256 updates in each slot, as a loaded leader proposes them.
 //!
 //! Effects are drained after each call, as a driver does. All but the server's messages to itself are dropped.
 //!
@@ -20,8 +20,8 @@ use criterion::{BatchSize, Criterion, SamplingMode, Throughput};
 
 /// Updates per server before a new one replaces it, so that histories stay in memory.
 const UPDATES: u64 = 4096;
-const BATCH: u16 = 256;
-const BATCHES: u64 = UPDATES / BATCH as u64;
+const BUNDLE: u16 = 256;
+const BUNDLES: u64 = UPDATES / BUNDLE as u64;
 const CALLS_LEADER: u64 = 5;
 const CALLS_ACCEPTOR: u64 = 2;
 
@@ -40,8 +40,8 @@ fn handlers(criterion: &mut Criterion) {
             bencher.iter_batched_ref(Server::leading, lead, BatchSize::PerIteration);
         });
     }
-    let lead = |server: &mut Server| server.lead_batches(BATCHES, BATCH, &value);
-    group.bench_function("leader, batches", |bencher| {
+    let lead = |server: &mut Server| server.lead_bundles(BUNDLES, BUNDLE, &value);
+    group.bench_function("leader, bundles", |bencher| {
         bencher.iter_batched_ref(Server::leading, lead, BatchSize::PerIteration);
     });
     group.throughput(Throughput::Elements(UPDATES * CALLS_ACCEPTOR));
@@ -49,8 +49,8 @@ fn handlers(criterion: &mut Criterion) {
     group.bench_function("acceptor", |bencher| {
         bencher.iter_batched_ref(Server::following, follow, BatchSize::PerIteration);
     });
-    let follow = |server: &mut Server| server.follow_batches(BATCHES, BATCH, &value);
-    group.bench_function("acceptor, batches", |bencher| {
+    let follow = |server: &mut Server| server.follow_bundles(BUNDLES, BUNDLE, &value);
+    group.bench_function("acceptor, bundles", |bencher| {
         bencher.iter_batched_ref(Server::following, follow, BatchSize::PerIteration);
     });
 }

@@ -3,10 +3,9 @@
 use std::collections::VecDeque;
 
 use leasehold_engine::payload::Payload;
-use spec::internal::{Batch, MessageBatch, Proposals, Votes, step_batch_with_votes};
 use spec::{
     Command, Config, Durable, Effect, Effects, Input, LocalTime, Message, Paxos, Replica, ServerId, Slot,
-    Span, View,
+    Span, Update, View,
 };
 
 const LEADER: ServerId = ServerId(0);
@@ -28,8 +27,14 @@ pub fn slot_of(sequence: u64) -> Slot {
     Slot(1 + sequence)
 }
 
-fn updates_from(first: Slot, count: u16, value: &Payload) -> Vec<Command<Payload>> {
-    (first.0 - slot_of(0).0..).take(count.into()).map(|sequence| crate::update(sequence, value)).collect()
+/// The bundle of so many updates that follows so many earlier bundles.
+fn bundle(earlier: u64, count: u16, value: &Payload) -> Command<Payload> {
+    let sequences = (earlier * u64::from(count) + 1..).take(count.into());
+    Command::Bundle(
+        sequences
+            .map(|sequence| Update { session: crate::SESSION, sequence, value: value.clone() })
+            .collect(),
+    )
 }
 
 fn config(me: ServerId) -> Config {
@@ -108,42 +113,20 @@ impl Server {
         assert_eq!(self.replica.applied(), last);
     }
 
-    /// Like [`Self::lead`], with `count` updates in each batch.
-    pub fn lead_batches(&mut self, batches: u64, count: u16, value: &Payload) {
-        for _ in 0..batches {
-            let first = self.replica.applied().next();
-            self.give(Batch::Submit(updates_from(first, count, value)));
-            for from in OTHERS {
-                self.give(Batch::Receive(
-                    (from, 0),
-                    MessageBatch::Accept(Votes { view: VIEW, first, count }),
-                ));
-            }
+    /// Like [`Self::lead`], with `count` updates in each bundle.
+    pub fn lead_bundles(&mut self, bundles: u64, count: u16, value: &Payload) {
+        for earlier in 0..bundles {
+            self.submit(bundle(earlier, count, value));
+            self.receive_votes(slot_of(earlier + 1));
         }
-        assert_eq!(self.replica.applied(), slot_of(batches * u64::from(count)));
+        assert_eq!(self.replica.number(), slot_of(bundles * u64::from(count)));
     }
 
-    /// Like [`Self::follow`], with `count` updates in each batch.
-    pub fn follow_batches(&mut self, batches: u64, count: u16, value: &Payload) {
-        for committed in (0..batches).map(|batch| slot_of(batch * u64::from(count))) {
-            let (first, commands) = (committed.next(), updates_from(committed.next(), count, value));
-            self.give(Batch::Receive(
-                (LEADER, 0),
-                MessageBatch::Propose(Proposals { view: VIEW, first, committed, commands }),
-            ));
-        }
-        let last = slot_of(batches * u64::from(count));
-        self.receive(LEADER, Message::Committed { view: VIEW, up_to: last });
-        assert_eq!(self.replica.applied(), last);
-    }
-
-    /// Gives the handlers a batch, and then the batches that they send to this server.
-    fn give(&mut self, batch: Batch<Payload>) {
-        let send = step_batch_with_votes(&mut self.replica, batch, NOW, &mut self.effects, &mut Vec::new());
-        self.carry_out();
-        if let Some(send) = send.filter(|send| send.to.contains(self.me)) {
-            self.give(Batch::Receive((self.me, 0), send.run));
-        }
+    /// Like [`Self::follow`], with `count` updates in each bundle.
+    pub fn follow_bundles(&mut self, bundles: u64, count: u16, value: &Payload) {
+        (0..bundles).for_each(|earlier| self.vote(slot_of(earlier + 1), bundle(earlier, count, value)));
+        self.receive(LEADER, Message::Committed { view: VIEW, up_to: slot_of(bundles) });
+        assert_eq!(self.replica.number(), slot_of(bundles * u64::from(count)));
     }
 
     /// Delivers a Propose that marks the previous slot as chosen, as from a leader with one update in flight.

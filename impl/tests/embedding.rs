@@ -1,5 +1,6 @@
 //! Programs that replicate a state machine of their own.
 
+mod bundles;
 mod divergence;
 mod embedded;
 mod examples;

@@ -26,7 +26,7 @@ fn explore(engine: Engine, scope: &Scope, variant: Variant) -> Outcome {
 #[test]
 fn every_engine_finds_the_run_to_a_panic_and_to_an_unequal_batch() {
     for (name, words) in
-        [("late-prepare-asserted", "views only rise"), ("batch-cut-short", "receives Propose")]
+        [("late-prepare-asserted", "views only rise"), ("batch-cut-short", "three reads in one batch")]
     {
         let variant = variants::find(name).unwrap();
         for engine in ENGINES {

@@ -64,13 +64,14 @@ fn the_generator_varies_every_bound() {
     let mut fixed: Vec<_> = fields::<Scope>().into_iter().map(|it| format!("/{it}")).chain(limits).collect();
     fixed.retain(|bound| scopes.iter().all(|it| it.pointer(bound) == scopes[0].pointer(bound)));
     // Two are old names, every scope has all timers, the search finds out by itself whether symmetry holds, and twins add no state.
-    // Generated scopes always have lease reads; the table has those without.
+    // Generated scopes always have lease reads, and no bundles; the table has the others.
     assert_eq!(
         fixed,
         [
             "/lease_reads",
             "/astray",
             "/one_gone",
+            "/limits/bundles",
             "/limits/timers",
             "/limits/distinct_servers",
             "/limits/distinct_updates",

@@ -75,6 +75,8 @@ const REACHED_IN: &[(&str, &str)] = &[
         "the members change a second time",
         "slots=2; updates=0; views=2; views_each=2; change=[0,0]; other_change=[0,1]",
     ),
+    ("a bundle is applied", "updates=2; limits={bundles=true, distinct_updates=true}"),
+    ("an update follows a bundle", "slots=2; updates=3; limits={bundles=true, distinct_updates=true}"),
 ];
 
 /// Two servers, one of which leads from the beginning, and one update.

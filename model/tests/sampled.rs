@@ -11,8 +11,9 @@ use crate::stability::model;
 #[test]
 fn timed_runs_draw_every_field_of_a_scope() {
     /// These name a scope, or say how it is judged.
-    // Timed runs always have lease reads.
-    const NO_BOUNDS: [&str; 7] = ["large", "lease_reads", "name", "probes", "purpose", "skipped", "twins"];
+    // Timed runs always have lease reads. They have no bundles, which long runs have.
+    const NO_BOUNDS: [&str; 8] =
+        ["bundles", "large", "lease_reads", "name", "probes", "purpose", "skipped", "twins"];
     let mut values = BTreeMap::<String, BTreeSet<String>>::new();
     for number in 0..500 {
         let scope = timed_scope(&timed(), &mut Random::new(0, number));

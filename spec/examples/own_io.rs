@@ -8,7 +8,7 @@
 //! The engine in `impl/` adds what this server lacks:
 //! - Snapshots. Here the log, in memory and on disk, grows for ever.
 //! - Changes of members, and the recovery of a lost or damaged log. Here such a server must stay down.
-//! - Batches, and a disk that syncs while the handlers run. Here a sync holds up everything.
+//! - Bundles, and a disk that syncs while the handlers run. Here a sync holds up everything.
 //! - Keys, congestion control and long messages. Here a datagram's source address is believed.
 //! - A log that survives a failed sync. Here the server ends, but its next start syncs the same file again and trusts what it reads.
 //!   That sync may succeed without the data, so a vote that is repeated then can be lost in a power failure.

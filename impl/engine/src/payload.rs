@@ -6,6 +6,8 @@ use std::sync::Arc;
 use serde::de::Visitor;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use crate::bundle::Bundle;
+
 /// The value of an update in the cluster. Clones share one allocation. Serialised as bytes.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub struct Payload(pub Arc<[u8]>);
@@ -14,6 +16,11 @@ impl spec::Value for Payload {
     #[inline]
     fn size_bytes(&self) -> usize {
         self.0.len()
+    }
+
+    #[inline]
+    fn count(&self) -> u64 {
+        Bundle::of(&self.0).map_or(1, |bundle| bundle.count() as u64)
     }
 }
 

@@ -29,9 +29,9 @@ pub struct Status {
     pub recovery: Option<RecoveryProgress>,
     /// The view that it has promised.
     pub view: View,
-    /// The slot up to which it knows all slots to be chosen.
+    /// The number up to which it knows all commands to be chosen. Each update has a number of its own, also where several share a slot.
     pub committed: Slot,
-    /// The last slot applied to its state machine.
+    /// The last number applied to its state machine.
     pub applied: Slot,
     /// Remaining lease time in milliseconds, if it holds a lease.
     pub lease_remaining_ms: Option<f64>,
@@ -115,8 +115,8 @@ impl Status {
             role: Standing::of(replica),
             recovery: None,
             view: replica.durable().promised,
-            committed: replica.history().committed(),
-            applied: replica.applied(),
+            committed: replica.number(),
+            applied: replica.number(),
             lease_remaining_ms: replica.lease_remaining(now).map(to_millis),
             clocks_apart: Vec::new(),
             counters,

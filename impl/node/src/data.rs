@@ -146,10 +146,12 @@ pub fn resolve(config: &NodeConfig, trusted: ServerId) -> Result<Resolved, Error
     former_incarnation(config, true)?;
     let (is_kept, has_dispute) =
         (trusted.0 == config.server, !noted_trusts(&config.data).disputers().is_empty());
-    let has_changed = change_trusts(&config.data, config.groups, |trust, snapshot| match trust.dispute() {
-        Some(_) if !is_kept => trust.discarded(),
-        None if !is_kept || has_dispute => trust,
-        _ => trust.kept(snapshot),
+    let has_changed = change_trusts(&config.data, identity(config), config.groups, |trust, snapshot| {
+        match trust.dispute() {
+            Some(_) if !is_kept => trust.discarded(),
+            None if !is_kept || has_dispute => trust,
+            _ => trust.kept(snapshot),
+        }
     })?;
     Ok(match (has_changed, is_kept) {
         (false, _) => Resolved::Unchanged,

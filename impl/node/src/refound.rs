@@ -8,8 +8,9 @@
 mod store;
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
+use leasehold_engine::bundle;
 use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::host::is_marker;
 use leasehold_engine::members::Foundation;
@@ -21,6 +22,7 @@ use leasehold_engine::storage::snapshot::{self, Content};
 use leasehold_engine::storage::wal::{
     self, Examination, Identity, LogError, SettingsError, examine, noted_trusts,
 };
+use spec::internal::apply::Trust;
 use spec::internal::lineage::are_apart;
 use spec::internal::salvage::{self, Founding, Salvaged};
 use spec::{Delivery, Incarnation, Record, ServerId, Slot};
@@ -94,7 +96,7 @@ pub struct Disk {
 #[derive(Debug)]
 enum Snapshot {
     /// Read only if it is needed.
-    File(Identity, Slot, PathBuf),
+    File(Identity, Slot, PathBuf, Box<Trust>),
     Read(Box<Content>),
 }
 
@@ -117,9 +119,12 @@ impl Disk {
         Self { incarnation, ..self }
     }
 
-    fn examined(identity: Identity, found: Examination) -> Self {
-        let snapshots =
-            found.snapshots.into_iter().map(|it| (it.group, Snapshot::File(identity, it.slot, it.path)));
+    fn examined(directory: &Path, identity: Identity, found: Examination) -> Self {
+        let trusts = noted_trusts(directory);
+        let snapshots = found.snapshots.into_iter();
+        let snapshots = snapshots.map(|it| {
+            (it.group, Snapshot::File(identity, it.slot, it.path, trusts.get(Some(it.group)).into()))
+        });
         let (server, is_whole) =
             (ServerId(identity.server), found.problem.is_none() && !found.records.is_empty());
         let incarnation = found.incarnation;
@@ -141,8 +146,9 @@ impl Disk {
         records.extend(self.records_of(group));
         let snapshots = self.snapshots.iter().rev().filter(|(of, _)| *of == group);
         let contents = snapshots.filter_map(|(_, snapshot)| match snapshot {
-            Snapshot::File(identity, slot, path) => {
-                snapshot::read(*identity, group, *slot, &fs::read(path).ok()?).ok()
+            Snapshot::File(identity, slot, path, trust) => {
+                let content = snapshot::read(*identity, group, *slot, &fs::read(path).ok()?).ok();
+                content.filter(|content| trust.vouches_for(content.number()))
             }
             Snapshot::Read(content) => Some(Content::clone(content)),
         });
@@ -174,8 +180,7 @@ impl Survivors {
     pub fn read(directories: &[PathBuf]) -> Result<Self, RefoundError> {
         let (mut disks, mut settings) = (Vec::<(Identity, Examination)>::new(), None);
         for directory in directories {
-            let (mut found, trusts) = (examine(directory)?, noted_trusts(directory));
-            found.snapshots.retain(|it| trusts.get(Some(it.group)).vouches_for(it.slot));
+            let found = examine(directory)?;
             if found.holder.is_some() {
                 return Err(RefoundError::Open(directory.clone()));
             }
@@ -194,9 +199,10 @@ impl Survivors {
             settings = settings.or(wal::noted_settings(directory)?);
             disks.push((identity, found));
         }
-        let directories =
-            directories.iter().cloned().zip(disks.iter().map(|(identity, _)| *identity)).collect();
-        let disks = disks.into_iter().map(|(identity, found)| Disk::examined(identity, found));
+        let identities: Vec<_> = disks.iter().map(|(identity, _)| *identity).collect();
+        let disks =
+            directories.iter().zip(disks).map(|(at, (identity, found))| Disk::examined(at, identity, found));
+        let directories = directories.iter().cloned().zip(identities).collect();
         Ok(Self { disks: disks.collect(), settings: settings.ok_or(RefoundError::Empty)?, directories })
     }
 
@@ -279,7 +285,8 @@ impl Survivors {
                     None => machine.restore(&content.state.0)?,
                 },
                 (Delivery::Apply { slot, value, .. }, _) if !is_marker(&value.0) => {
-                    _ = machine.apply(slot, &value.0);
+                    let updates = (slot.0..).map(Slot).zip(bundle::updates(&value.0));
+                    updates.for_each(|(number, update)| _ = machine.apply(number, update));
                 }
                 _ => {}
             }

@@ -38,6 +38,7 @@ fn plan(seed: u64, strikes: Vec<Fault>) -> Plan {
 pub(super) fn unreached(sum: &Findings) -> Vec<&'static str> {
     let counts = [
         ("acknowledged", sum.acknowledged),
+        ("bundled", sum.bundled),
         ("by_programs", sum.by_programs),
         ("clock_alarms", sum.clock_alarms),
         ("disks_recovered", sum.disks_recovered),

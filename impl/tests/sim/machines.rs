@@ -105,6 +105,7 @@ fn pass(groups: u16, seeds: std::ops::Range<u64>) {
         simulation.harsh().groups(groups).seeds(seed..seed + 1).run().map_err(|failure| failure.to_string())
     });
     seeds::assert_nearly_all(&findings, |it| it.acknowledged > 0 && it.reads > 0);
+    assert!(findings.len() < 5 || findings.iter().any(|it| it.bundled > 0), "no run has had a bundle");
 }
 
 #[needs::long]

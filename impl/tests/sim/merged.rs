@@ -46,7 +46,10 @@ fn all_executors_apply_one_order_whatever_faults_strike_or_last() {
         all.len(),
         sum.faults.of(Fault::OtherMembers)
     );
-    assert!([acknowledged, reads, by_programs, snapshots].iter().all(|&count| count > 0), "{sum:?}");
+    assert!(
+        [acknowledged, reads, by_programs, sum.bundled, snapshots].iter().all(|&count| count > 0),
+        "{sum:?}"
+    );
 }
 
 /// With this seed, a server that only orders leads both groups while an executor that has not joined reads.

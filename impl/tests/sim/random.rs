@@ -97,7 +97,7 @@ fn so_it_is_with_any_quorums_and_lease_and_with_faults_in_the_first_second() {
 fn payments_between_groups_are_whole_whatever_faults_strike_while_keys_move() {
     let Some(sum) = run_all(2, |seed| Plan::of_seed(seed).with_shards()) else { return };
     assert!(sum.payments > 100 && sum.audits > 50 && sum.moves > 50, "{sum:?}");
-    assert!(sum.founded > 0 && sum.removed > 0, "{sum:?}");
+    assert!(sum.founded > 0 && sum.removed > 0 && sum.bundled > 0, "{sum:?}");
 }
 
 /// In this run a candidate restarts, and the last syncs of the only majority were slow.

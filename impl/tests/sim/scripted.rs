@@ -227,9 +227,11 @@ fn a_leader_whose_disk_hangs_is_replaced_if_only_the_followers_have_a_quorum() {
 
 #[test]
 fn a_server_whose_background_sync_hangs_says_so_and_is_counted_as_down() {
-    let mut world = with_one_client(2_000); // With many updates its buffer would fill, and block its thread.
+    let mut world = with_one_client(2_000);
     let leader = world.leader.expect("somebody leads");
     let hanging = (leader + 1) % 3;
+    // This disk counts its buffer in true bytes. Other simulated disks fill theirs with a few records, which blocks the thread.
+    world.servers[hanging].hardware.borrow_mut().every_sync = Some(millis(1));
     world.servers[hanging].hardware.borrow_mut().hangs_until = millis(9_500).0;
     run_until(&mut world, 7_000);
     let verdict = |server: usize| {

@@ -357,7 +357,11 @@ fn a_leader_with_a_thin_uplink_hands_over_each_time_that_it_leads() {
         let begun = world.now;
         run_until(world, true, "a hand-over", |it| it.holder().is_some_and(|it| it != thin)).unwrap();
         assert!(world.now - begun < millis(3_000).0, "it took {} ms", (world.now - begun) / millis(1).0);
-        // A server that lags would not be elected.
+        // A server that lags would not be elected, and one that still forwards long values would hand over at once.
+        let applied = |it: &World, at: usize| it.servers[at].replicas().map(|(_, it)| it.applied()).max();
+        let is_level = |it: &World| (0..3).all(|at| applied(it, at) == applied(it, thin));
+        run_until(world, false, "its catch-up", |it| it.workload.waits_since().is_none() && is_level(it))
+            .unwrap();
         let rested = world.now + millis(5_000).0;
         run_until(world, false, "rest", |it| it.now > rested && it.holder().is_some()).unwrap();
         let leader = world.holder().unwrap();

@@ -12,6 +12,7 @@ use spec::{Delivery, Effect, Message, Phase, Role, ServerId, ServerSet, Slot, Vi
 use crate::search::Counterexample;
 use crate::state::{Broken, Choice, Node, State, letter, members};
 use crate::step::{Event, Input, Local, durability};
+use crate::system::batches::Unequal;
 use crate::system::liveness::{Happened, Lasso, Reason};
 use crate::system::properties::{ANSWERS, BATCHES, NO_PANIC, RECOVERABILITY, place};
 use crate::system::{Action, System};
@@ -30,7 +31,7 @@ pub fn why(system: &System, property: &str, run: &Steps) -> String {
         "validity" => nobody_submitted(system, run),
         "one value per view" => proposed_twice(system, run),
         "learnt is chosen" => learnt_otherwise(last),
-        "prefixes" => applied_apart(last),
+        "prefixes" => misnumbered(system, run).or_else(|| applied_apart(last)),
         "at most once" => applied_twice(last),
         "acknowledged survives" => on_few_disks(system, last),
         "covered by the disk" => uncovered(system, run),
@@ -96,8 +97,8 @@ fn learnt_apart(state: &State) -> Option<String> {
         })
     };
     committed().find_map(|(server, slot, value)| {
-        let chosen = state.ghost.chosen.get(&slot).filter(|&&chosen| chosen != value);
-        let other = committed().find(|&(_, at, held)| at == slot && held != value);
+        let chosen = state.ghost.chosen.get(&slot).filter(|chosen| !chosen.agrees(value));
+        let other = committed().find(|&(_, at, held)| at == slot && !held.agrees(value));
         let contrast = match (chosen, other) {
             (Some(chosen), _) => format!("{chosen:?} was chosen there"),
             (None, Some((other, _, held))) => format!("server {other} considers {held:?} chosen there"),
@@ -161,18 +162,16 @@ fn lost_by_checkpoint(system: &System, state: &State) -> Option<String> {
 }
 
 fn unequal_batch(system: &System, state: &State) -> Option<String> {
-    let (node, inputs) = system.unequal_batch(state)?;
+    let (node, unequal) = system.unequal_batch(state)?;
     let server = node.replica.config().me;
-    if let [Input::Read] = inputs {
-        return Some(format!(
+    Some(match unequal {
+        Unequal::Window => format!(
             "the read window of server {server} (spec/src/extensions/read_window.rs) now lets other threads read at another time, or as of another slot, than its handlers would serve a read"
-        ));
-    }
-    let steps: Vec<_> = inputs.iter().map(|&input| words::action(Action::At(server, input))).collect();
-    Some(format!(
-        "server {server} would now act otherwise on these inputs in one batch (spec/src/extensions/batch.rs) than on one after the other: {}",
-        steps.join("; ")
-    ))
+        ),
+        Unequal::Batch => format!(
+            "server {server} would now act otherwise on three reads in one batch (spec/src/extensions/read_batch.rs) than on one after the other"
+        ),
+    })
 }
 
 /// The steps that happen at a server: number, previous state, server, result.
@@ -229,7 +228,9 @@ fn nobody_submitted(system: &System, run: &Steps) -> Option<String> {
     let (submitted, changes) = (ghost.submitted, &ghost.changes);
     let chosen = chosen(system, run);
     let odd = chosen.iter().find(|(_, _, choice, _)| match choice {
-        Choice::Update(value) => submitted & (1 << value) == 0,
+        Choice::Update(value) | Choice::Bundle(_, value) | Choice::Part(value) => {
+            submitted & (1 << value) == 0
+        }
         Choice::Change(number, _) => !changes.contains_key(number),
         Choice::Open(nonce) => *nonce != 0 || submitted & 1 == 0,
         Choice::NoOp => false,
@@ -269,6 +270,19 @@ fn learnt_otherwise(state: &State) -> Option<String> {
             };
             let me = node.replica.config().me;
             wrong.then(|| format!("server {me} considers {learnt:?} chosen in slot {slot}, but {really}"))
+        })
+    })
+}
+
+fn misnumbered(system: &System, run: &Steps) -> Option<String> {
+    let ghost = &run.last()?.0.ghost;
+    steps(system, run).find_map(|(_, _, server, local)| {
+        local.events.iter().find_map(|event| {
+            let &Event::Numbered { value, slot, number } = event else { return None };
+            let (update, due) = (letter(value), ghost.number(slot, value));
+            (number != due).then(|| {
+                format!("server {server} applies {update} from slot {slot} under number {number}, but the chosen values give it number {due}")
+            })
         })
     })
 }
@@ -318,7 +332,11 @@ fn applied_twice(state: &State) -> Option<String> {
 fn on_few_disks(system: &System, state: &State) -> Option<String> {
     let membership = &system.observer().last_epoch(&state.ghost).membership;
     let holds = |server: &ServerId, slot, value| {
-        state.nodes[usize::from(server.0)].facts.disk.contains(&(slot, Choice::Update(value)))
+        state.nodes[usize::from(server.0)]
+            .facts
+            .disk
+            .iter()
+            .any(|&(at, choice)| at == slot && choice.holds(value))
     };
     state.ghost.acknowledged.iter().find_map(|(&slot, &value)| {
         let have: Vec<_> = system.servers().filter(|server| holds(server, slot, value)).collect();

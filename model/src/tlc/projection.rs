@@ -280,6 +280,7 @@ fn chosen_value(choice: Choice) -> Value {
         Choice::NoOp => Value::Number(0),
         Choice::Update(update) => update_number(update),
         Choice::Open(nonce) => panic!("session {nonce} was opened before the beginning"),
+        Choice::Bundle(..) | Choice::Part(_) => panic!("the module has no bundles"),
         Choice::Change(0, Slot::NONE) => Value::Number(CHANGE),
         Choice::Change(..) => panic!("the module has one change of the members"),
     }

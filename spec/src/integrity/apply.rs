@@ -2,8 +2,8 @@
 //!
 //! *Every answer, snapshot and backup reflects a prefix of this cluster's log, with all that was acknowledged before.*
 //!
-//! The handler sees slots, never bytes: those of a group's log, or the numbers of the updates in the merged order. A state machine may
-//! keep a *database* that outlives its server. If the server cannot vouch for that, the state machine is given no update and asked
+//! The handler sees no bytes, and its slots are the [numbers](crate::Replica::number) of a group's updates, or those of the merged order. A state
+//! machine may keep a *database* that outlives its server. If the server cannot vouch for that, the state machine is given no update and asked
 //! nothing until a snapshot has replaced it.
 //! The [audit](super::audit) says whether its results are right.
 

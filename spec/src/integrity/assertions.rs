@@ -1,8 +1,6 @@
 //! What a server asserts around each call of its handlers. The model's sampled runs assert the same, so a violation points to damaged
 //! memory, a disk that lied, or a bug. The server must stop before that spreads.
 
-use crate::extensions::batch::Batch;
-use crate::extensions::message_batch::{MessageBatch, Votes};
 use crate::{
     Command, Delivery, Effect, Input, LocalTime, Message, Record, Replica, Role, ServerId, ServerSet, Slot,
     Value, View,
@@ -59,48 +57,30 @@ impl Allowed {
 
     /// Fails if the input contradicts the log.
     pub fn of_input<V: Value, R>(replica: &Replica<V, R>, input: &Input<V>) -> Result<Self, Violation> {
-        let Input::Receive { from, message, .. } = input else { return Ok(Self::of(replica)) };
-        Self::of_message(replica, *from, message)
-    }
-
-    /// Like [`Self::of_input`].
-    pub fn of_batch<V: Value, R>(replica: &Replica<V, R>, batch: &Batch<V>) -> Result<Self, Violation> {
-        match *batch {
-            Batch::Receive((from, _), MessageBatch::One(ref it)) => Self::of_message(replica, from, it),
-            Batch::Receive((from, _), MessageBatch::Accept(run)) => Ok(Self::counted(replica, from, run)),
+        let &Input::Receive { from, ref message, .. } = input else { return Ok(Self::of(replica)) };
+        match *message {
+            Message::Accept { view, slot } => Ok(Self::counted(replica, from, (view, slot))),
+            Message::Commit { first, ref commands } => {
+                let history = replica.history();
+                let mut slots = (first.0..=history.committed().0).map(Slot).zip(commands);
+                let differs =
+                    |&(slot, theirs): &_| history.committed_command(slot).is_some_and(|it| it != theirs);
+                slots.find(differs).map_or(Ok(()), |(slot, _)| Err(Violation::Contradiction(from, slot)))?;
+                let told = Slot(first.0.saturating_add(commands.len() as u64).saturating_sub(1));
+                Ok(Self { told, chosen: Slot::LAST, ..Self::of(replica) })
+            }
             _ => Ok(Self::of(replica)),
         }
     }
 
-    fn of_message<V: Value, R>(
-        it: &Replica<V, R>,
-        from: ServerId,
-        message: &Message<V>,
-    ) -> Result<Self, Violation> {
-        match *message {
-            Message::Accept { view, slot } => {
-                Ok(Self::counted(it, from, Votes { view, first: slot, count: 1 }))
-            }
-            Message::Commit { first, ref commands } => {
-                let mut slots = (first.0..=it.history().committed().0).map(Slot).zip(commands);
-                let differs =
-                    |&(slot, theirs): &_| it.history().committed_command(slot).is_some_and(|it| it != theirs);
-                slots.find(differs).map_or(Ok(()), |(slot, _)| Err(Violation::Contradiction(from, slot)))?;
-                let told = Slot(first.0.saturating_add(commands.len() as u64).saturating_sub(1));
-                Ok(Self { told, chosen: Slot::LAST, ..Self::of(it) })
-            }
-            _ => Ok(Self::of(it)),
-        }
-    }
-
-    /// Counts a leader's votes, with those of `run`, up to the first slot that is not chosen.
-    fn counted<V: Value, R>(replica: &Replica<V, R>, from: ServerId, run: Votes) -> Self {
+    /// Counts a leader's votes, with one more, up to the first slot that is not chosen.
+    fn counted<V: Value, R>(replica: &Replica<V, R>, from: ServerId, vote: (View, Slot)) -> Self {
         let (allowed, members) = (Self::of(replica), &replica.epoch.membership);
         let Role::Leading(own) = &replica.role else { return allowed };
         let mut proposals = own.proposals.range(allowed.committed.next()..).peekable();
         let is_chosen = |slot: &Slot| {
             let mut votes = proposals.next_if(|it| it.0 == slot).map_or(ServerSet::EMPTY, |it| it.1.votes);
-            if run.view == own.view && (run.first..run.end()).contains(slot) {
+            if vote == (own.view, *slot) {
                 votes.insert(from);
             }
             votes.intersection(members.voters).len() >= members.phase2_quorum

@@ -5,6 +5,7 @@
 
 use alloc::vec::Vec;
 
+use crate::extensions::bundle::Numbering;
 use crate::{
     Command, Config, Delivery, Durable, Effect, Effects, Epoch, Incarnation, LocalTime, Paxos, Record,
     Replica, ServerId, Slot, Span, Value,
@@ -50,9 +51,9 @@ pub struct Salvaged<V> {
     pub source: usize,
     /// What to give an empty state machine.
     pub deliveries: Vec<Delivery<V>>,
-    /// The last slot that is known to be committed.
+    /// The last [number](Replica::number) that is known to be committed.
     pub certain: Slot,
-    /// The last slot.
+    /// The last number.
     pub last: Slot,
     /// Whether the disks include one of every quorum that can have chosen a value.
     pub is_complete: bool,
@@ -70,13 +71,15 @@ pub fn salvage<V: Value>(disks: &[Disk<V>], founding: Founding) -> Option<Salvag
         let best = entries.max_by_key(|entry| (entry.committed, entry.view));
         let command = best.map_or(Command::NoOp, |entry| entry.command.clone());
         if matches!(command, Command::Change(_)) {
-            epochs.push(replay(durable.clone(), founding).1);
+            epochs.push(replay(durable.clone(), founding).1.epoch);
         }
         durable.apply(Record::Learnt { slot, command });
     }
-    let (deliveries, epoch) = replay(durable, founding);
+    let ((deliveries, replica), mut numbering) = (replay(durable, founding), Numbering::default());
     let is_complete =
-        epochs.iter().chain([&epoch]).all(|epoch| meet_every_quorum(disks, epoch, certain, founding));
+        epochs.iter().chain([&replica.epoch]).all(|epoch| meet_every_quorum(disks, epoch, certain, founding));
+    numbering.follow(&replica);
+    let (certain, last) = (numbering.number(certain), replica.number());
     Some(Salvaged { source, deliveries, certain, last, is_complete })
 }
 
@@ -95,8 +98,8 @@ fn meet_every_quorum<V>(disks: &[Disk<V>], epoch: &Epoch, certain: Slot, foundin
     disks.iter().filter(speaks).count() + usize::from(quorum) > usize::from(membership.voters.len())
 }
 
-/// The deliveries that the handlers emit when they start from `durable`, and the epoch that they reach.
-fn replay<V: Value>(durable: Durable<V>, founding: Founding) -> (Vec<Delivery<V>>, Epoch) {
+/// The deliveries that the handlers emit when they start from `durable`, and the state that they reach.
+fn replay<V: Value>(durable: Durable<V>, founding: Founding) -> (Vec<Delivery<V>>, Replica<V>) {
     // Any server applies the history alike. Its other effects are dropped.
     let mut config = Config::new(ServerId(0), founding.servers, Span::ZERO);
     (config.joins, config.sessions_max) = (true, founding.sessions_max);
@@ -107,5 +110,5 @@ fn replay<V: Value>(durable: Durable<V>, founding: Founding) -> (Vec<Delivery<V>
         Effect::Deliver(delivery) => Some(delivery),
         _ => None,
     });
-    (deliveries.collect(), replica.epoch().clone())
+    (deliveries.collect(), replica)
 }

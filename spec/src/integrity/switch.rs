@@ -18,6 +18,13 @@ pub enum Stage {
     Switched,
 }
 
+impl Stage {
+    /// Whether a server that has applied the log so far may propose bundles. An earlier release cannot read them.
+    pub fn allows_bundles(self) -> bool {
+        self == Self::Switched
+    }
+}
+
 /// What a server knows of its cluster.
 #[derive(Clone, Copy, Debug)]
 pub struct Facts {

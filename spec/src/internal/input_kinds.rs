@@ -33,6 +33,7 @@ pub fn kind_of<V, R>(replica: &Replica<V, R>, input: &Input<V>) -> InputKind {
         Input::Submit(Command::Open { .. }) => "submit Open",
         Input::Submit(Command::Update(_)) => "submit Update",
         Input::Submit(Command::Change(_)) => "submit Change",
+        Input::Submit(Command::Bundle(_)) => "submit Bundle",
         Input::Read(_) => "read",
         Input::Install(snapshot) if snapshot.slot > replica.applied => "install a later snapshot",
         Input::Install(_) => "install a snapshot of applied slots",

@@ -14,10 +14,13 @@ use crate::types::view::{ServerId, View};
 impl<V: Value, R: Rules> Replica<V, R> {
     /// See [`Input::Submit`](crate::Input::Submit).
     pub(crate) fn submit(&mut self, command: Command<V>, effects: &mut Effects<V>) {
-        self.submit_with(command, Self::propose_pending, effects);
+        match command {
+            Command::Bundle(updates) => self.submit_bundle(&updates, effects),
+            command => self.submit_with(command, Self::propose_pending, effects),
+        }
     }
 
-    /// The same, with `propose` as in [`Self::enqueue_with`].
+    /// Takes one request. `propose` is as in [`Self::enqueue_with`].
     pub(crate) fn submit_with(
         &mut self,
         command: Command<V>,
@@ -61,7 +64,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         let update = match command {
             Command::Update(update) => update,
             Command::Change(change) => return self.change_answered(change),
-            Command::NoOp | Command::Open { .. } => return None,
+            Command::NoOp | Command::Open { .. } | Command::Bundle(_) => return None,
         };
         let last = self.sessions.last(update.session)?;
         match self.rules.admit(Some(last), update.sequence) {

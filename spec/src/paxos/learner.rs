@@ -5,9 +5,10 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use crate::durable::Durable;
+use crate::extensions::bundle::numbered;
 use crate::replica::{Replica, Role};
 use crate::rules::{Admission, Mistake, Rules};
-use crate::types::command::{Command, Outcome, SessionId, Update, Value};
+use crate::types::command::{Command, Outcome, RequestId, SessionId, Update, Value};
 use crate::types::config::Config;
 use crate::types::effect::{Delivery, Effects, Timer};
 use crate::types::history::{Entry, Slot};
@@ -205,7 +206,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     pub(crate) fn apply_committed(&mut self, effects: &mut Effects<V>) {
         while let Some((slot, command)) = self.next_to_apply() {
             self.applied = slot;
-            self.apply(slot, command, effects);
+            self.apply(slot, &command, effects);
         }
     }
 
@@ -215,32 +216,43 @@ impl<V: Value, R: Rules> Replica<V, R> {
         ready.then(|| (slot, held.command.clone()))
     }
 
-    fn apply(&mut self, slot: Slot, command: Command<V>, effects: &mut Effects<V>) {
-        let request = command.request();
-        let outcome = match command {
-            Command::NoOp => return,
-            Command::Open { .. } => {
+    fn apply(&mut self, slot: Slot, command: &Command<V>, effects: &mut Effects<V>) {
+        match command {
+            Command::NoOp => {}
+            &Command::Open { nonce } => {
                 let evicted = self.sessions.open(slot, self.config.sessions_max);
                 evicted.into_iter().for_each(|session| effects.deliver(Delivery::Evict(session)));
-                Outcome::Opened(SessionId(slot))
+                self.end_request(RequestId::Open { nonce }, Outcome::Opened(SessionId(slot)), effects);
             }
-            Command::Update(update) => self.apply_update(slot, update, effects),
-            Command::Change(change) => self.apply_change(slot, &change, effects),
-        };
-        if let (Role::Leading(leading), Some(request)) = (&mut self.role, &request) {
-            leading.unapplied.remove(request);
+            Command::Change(change) => {
+                let outcome = self.apply_change(slot, change, effects);
+                self.end_request(RequestId::Change { nonce: change.nonce }, outcome, effects);
+            }
+            Command::Update(_) | Command::Bundle(_) => {
+                for (number, update) in numbered(self.sessions.number(slot), command) {
+                    let outcome = self.apply_update(number, update, effects);
+                    self.end_request(update.request(), outcome, effects);
+                }
+                self.sessions.add_surplus(command.surplus());
+            }
         }
-        if let Some(request) = request.filter(|request| self.waiting.remove(request)) {
+    }
+
+    fn end_request(&mut self, request: RequestId, outcome: Outcome, effects: &mut Effects<V>) {
+        if let Role::Leading(leading) = &mut self.role {
+            leading.unapplied.remove(&request);
+        }
+        if self.waiting.remove(&request) {
             effects.answer(request, outcome);
         }
     }
 
-    fn apply_update(&mut self, slot: Slot, update: Update<V>, effects: &mut Effects<V>) -> Outcome {
-        let Update { session, sequence, value } = update;
+    fn apply_update(&mut self, number: Slot, update: &Update<V>, effects: &mut Effects<V>) -> Outcome {
+        let &Update { session, sequence, ref value } = update;
         match self.rules.admit(self.sessions.last(session), sequence) {
             Admission::Fresh => {
-                self.sessions.applied(session, sequence, slot, self.config.sessions_max);
-                effects.deliver(Delivery::Apply { slot, session, sequence, value });
+                self.sessions.applied(session, sequence, number, self.config.sessions_max);
+                effects.deliver(Delivery::Apply { slot: number, session, sequence, value: value.clone() });
                 Outcome::Applied
             }
             Admission::Repeat => Outcome::Applied,

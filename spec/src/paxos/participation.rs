@@ -66,11 +66,6 @@ impl<V: Value, R: Rules> Replica<V, R> {
         self.persist(Record::Vote { view, slot, command }, effects);
     }
 
-    /// The same, but the caller has the record written with the others of its run.
-    pub(crate) fn record_vote_of_run(&mut self, _: &Permit, view: View, (slot, command): (Slot, Command<V>)) {
-        self.durable.apply_by(&self.rules, Record::Vote { view, slot, command });
-    }
-
     pub(crate) fn record_grant(&mut self, _: &Permit, grant: Grant) {
         self.grant = Some(grant);
     }

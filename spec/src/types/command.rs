@@ -2,6 +2,7 @@
 //! values').
 
 use alloc::boxed::Box;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt::Debug;
 
@@ -16,6 +17,12 @@ use crate::types::view::View;
 pub trait Value: Clone + Eq + Debug {
     /// About how many bytes the value takes in a message.
     fn size_bytes(&self) -> usize;
+
+    /// How many updates the value stands for. Callers that share a session may put theirs into one value, which then takes as many
+    /// [numbers](crate::Replica::number).
+    fn count(&self) -> u64 {
+        1
+    }
 }
 
 impl Value for u8 {
@@ -41,6 +48,13 @@ pub struct Update<V> {
     pub value: V,
 }
 
+impl<V> Update<V> {
+    /// The request that asks for this update.
+    pub fn request(&self) -> RequestId {
+        RequestId::Update { session: self.session, sequence: self.sequence }
+    }
+}
+
 /// What a slot can hold.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Command<V> {
@@ -56,6 +70,8 @@ pub enum Command<V> {
     Update(Update<V>),
     /// An operator's change of the membership, which ends an epoch. Boxed, because it is rare and would make every entry larger.
     Change(Box<Change>),
+    /// Updates that share a slot. They are applied in order, each in its own session, as if each had a slot.
+    Bundle(Arc<[Update<V>]>),
 }
 
 /// Puts another membership in the place of an epoch's, from the next slot on. Any may follow any other.
@@ -72,15 +88,28 @@ pub struct Change {
 }
 
 impl<V> Command<V> {
-    /// The request that this command answers; a no-op answers none.
+    /// The one request that this command answers. A no-op answers none, and a bundle [several](Self::requests).
     pub fn request(&self) -> Option<RequestId> {
         match self {
-            Self::NoOp => None,
+            Self::NoOp | Self::Bundle(_) => None,
             Self::Open { nonce } => Some(RequestId::Open { nonce: *nonce }),
-            Self::Update(update) => {
-                Some(RequestId::Update { session: update.session, sequence: update.sequence })
-            }
+            Self::Update(update) => Some(update.request()),
             Self::Change(change) => Some(RequestId::Change { nonce: change.nonce }),
+        }
+    }
+
+    /// All requests that this command answers.
+    pub fn requests(&self) -> impl Iterator<Item = RequestId> + '_ {
+        let bundled = if let Self::Bundle(updates) = self { &updates[..] } else { &[] };
+        self.request().into_iter().chain(bundled.iter().map(Update::request))
+    }
+
+    /// The clients' updates in this command.
+    pub fn updates(&self) -> &[Update<V>] {
+        match self {
+            Self::Update(update) => core::slice::from_ref(update),
+            Self::Bundle(updates) => updates,
+            Self::NoOp | Self::Open { .. } | Self::Change(_) => &[],
         }
     }
 }
@@ -89,12 +118,17 @@ impl<V: Value> Command<V> {
     /// About how many bytes the command takes in a message.
     pub fn size_bytes(&self) -> usize {
         const HEADER_BYTES: usize = 24;
-        let content = match self {
-            Self::NoOp | Self::Open { .. } => 0,
-            Self::Update(update) => update.value.size_bytes(),
-            Self::Change(change) => change.contacts.len(),
-        };
-        HEADER_BYTES + content
+        match self {
+            Self::NoOp | Self::Open { .. } => HEADER_BYTES,
+            Self::Change(change) => HEADER_BYTES + change.contacts.len(),
+            Self::Update(update) => HEADER_BYTES + update.value.size_bytes(),
+            Self::Bundle(updates) => updates.iter().map(|it| HEADER_BYTES + it.value.size_bytes()).sum(),
+        }
+    }
+
+    /// How many numbers the command takes beyond the one that every slot has.
+    pub(crate) fn surplus(&self) -> u64 {
+        self.updates().iter().map(|update| update.value.count()).sum::<u64>().saturating_sub(1)
     }
 }
 
@@ -147,13 +181,14 @@ pub enum Outcome {
     NoQuorums,
 }
 
-/// As a person would write it: `no-op`, `open(7)`, or the value.
+/// As a person would write it: `no-op`, `open(7)`, or the values.
 impl<V: Debug> core::fmt::Display for Command<V> {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         match self {
             Self::NoOp => f.write_str("no-op"),
             Self::Open { nonce } => write!(f, "open({nonce})"),
             Self::Update(update) => write!(f, "{:?}", update.value),
+            Self::Bundle(updates) => f.debug_list().entries(updates.iter().map(|it| &it.value)).finish(),
             Self::Change(change) => {
                 let Change { replaces, membership, .. } = &**change;
                 write!(f, "members {:?} after epoch {replaces}", membership.voters)

@@ -86,7 +86,7 @@ pub enum Effect<V> {
 pub enum Delivery<V> {
     /// Hand an update to the state machine, and keep the result as the latest of its session.
     Apply {
-        /// The slot, for whoever watches the log.
+        /// The update's [number](crate::Replica::number). In a log without bundles, that is its slot.
         slot: Slot,
         /// The session.
         session: SessionId,

@@ -1,5 +1,6 @@
 //! Client sessions (4.1.1): which update of a client was applied last, so that a retry is answered and
 //! not applied again. The table is a function of the applied slots, hence the same at every server.
+//! So is the surplus of the [numbers](crate::Replica::number) over the slots, which travels with the table.
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -15,12 +16,15 @@ use crate::types::history::Slot;
 /// So few sessions are found as fast without hints. With a small limit on sessions half of the limit counts, so the model has hints.
 const UNHINTED_MAX: usize = 16;
 
+/// A stored table that has a surplus begins with this session, which no client has. Its sequence number is the surplus.
+const SURPLUS: SessionId = SessionId(Slot::NONE);
+
 /// One open session.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Session {
     /// The last applied sequence number; 0 before the first.
     sequence: u64,
-    /// The slot in which the session was last of use.
+    /// The number of the command in which the session was last of use.
     used: Slot,
 }
 
@@ -29,6 +33,7 @@ struct Session {
 #[serde(from = "Vec<(SessionId, Session)>")] // In order and without repetition, whatever is read.
 pub struct Sessions {
     open: VecDeque<(SessionId, Session)>,
+    surplus: u64,
     /// The sessions as they were once sorted, the idlest last. It spares each eviction a search, and is no part of the state.
     by_age: Vec<(Slot, SessionId)>,
     /// Where a session was last found, by the low bits of its id. Each hint is checked, so these are no part of the state either.
@@ -37,25 +42,26 @@ pub struct Sessions {
 
 impl PartialEq for Sessions {
     fn eq(&self, other: &Self) -> bool {
-        self.open == other.open
+        self.open == other.open && self.surplus == other.surplus
     }
 }
 
 impl Hash for Sessions {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.open.hash(state);
+        self.surplus_entry().iter().for_each(|entry| entry.hash(state));
     }
 }
 
 impl fmt::Debug for Sessions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Sessions").field(&self.open).finish()
+        f.debug_tuple("Sessions").field(&self.entries().collect::<Vec<_>>()).finish()
     }
 }
 
 impl Serialize for Sessions {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_newtype_struct("Sessions", &self.open)
+        serializer.collect_seq(self.entries())
     }
 }
 
@@ -63,18 +69,38 @@ impl From<Vec<(SessionId, Session)>> for Sessions {
     fn from(mut sessions: Vec<(SessionId, Session)>) -> Self {
         sessions.sort_by_key(|&(id, _)| id);
         sessions.dedup_by_key(|&mut (id, _)| id);
-        Self { open: sessions.into(), ..Self::default() }
+        let mut open = VecDeque::from(sessions);
+        let surplus = open.pop_front_if(|(id, _)| *id == SURPLUS).map_or(0, |(_, entry)| entry.sequence);
+        Self { open, surplus, ..Self::default() }
     }
 }
 
 impl Sessions {
+    fn surplus_entry(&self) -> Option<(SessionId, Session)> {
+        (self.surplus > 0).then_some((SURPLUS, Session { sequence: self.surplus, used: Slot::NONE }))
+    }
+
+    fn entries(&self) -> impl Iterator<Item = (SessionId, Session)> {
+        self.surplus_entry().into_iter().chain(self.open.iter().copied())
+    }
+
+    /// The last number of the slot that this table stands for, or the first number of the next slot.
+    #[inline]
+    pub(crate) fn number(&self, slot: Slot) -> Slot {
+        Slot(slot.0.saturating_add(self.surplus))
+    }
+
+    pub(crate) fn add_surplus(&mut self, surplus: u64) {
+        self.surplus = self.surplus.saturating_add(surplus);
+    }
+
     /// The last sequence number that was applied in a session; none for one that is not open.
     #[inline]
     pub fn last(&self, session: SessionId) -> Option<u64> {
         self.place(session).ok().map(|at| self.open[at].1.sequence)
     }
 
-    /// The slot of a session's latest update, if that has this sequence number.
+    /// The number of a session's latest update, if that has this sequence number.
     pub(crate) fn slot_of(&self, session: SessionId, sequence: u64) -> Option<Slot> {
         let latest = self.open[self.place(session).ok()?].1;
         (latest.sequence == sequence).then_some(latest.used)
@@ -83,7 +109,7 @@ impl Sessions {
     /// Opens the session of `slot`; returns the one that had to make room, if the table held `limit`.
     pub(crate) fn open(&mut self, slot: Slot, limit: usize) -> Option<SessionId> {
         let evicted = if self.open.len() >= limit { self.evict() } else { None };
-        let opened = (SessionId(slot), Session { sequence: 0, used: slot });
+        let opened = (SessionId(slot), Session { sequence: 0, used: self.number(slot) });
         match self.place(opened.0) {
             Ok(at) => self.open[at] = opened,
             Err(at) => self.open.insert(at, opened),
@@ -91,7 +117,7 @@ impl Sessions {
         evicted
     }
 
-    /// Removes the session that has been idle longest. Slots only rise, so one that was used since the sorting comes after all others.
+    /// Removes the session that has been idle longest. Numbers only rise, so one that was used since the sorting comes after all others.
     fn evict(&mut self) -> Option<SessionId> {
         loop {
             if self.by_age.is_empty() {
@@ -108,9 +134,9 @@ impl Sessions {
 
     /// Notes that an update was applied, in a table that holds up to `limit` sessions.
     #[inline]
-    pub(crate) fn applied(&mut self, session: SessionId, sequence: u64, slot: Slot, limit: usize) {
+    pub(crate) fn applied(&mut self, session: SessionId, sequence: u64, number: Slot, limit: usize) {
         let Ok(at) = self.place(session) else { return };
-        self.open[at].1 = Session { sequence, used: slot };
+        self.open[at].1 = Session { sequence, used: number };
         if self.open.len() > UNHINTED_MAX.min(limit / 2) {
             self.hints.resize((2 * self.open.len()).next_power_of_two(), 0);
             let bucket = self.bucket(session);
@@ -190,6 +216,20 @@ mod tests {
         let sessions = Sessions::from(read);
         assert_eq!((sessions.last(FIRST), sessions.last(SECOND)), (Some(1), Some(2)));
         assert_eq!(sessions.open.len(), 2);
+    }
+
+    #[test]
+    fn a_surplus_is_stored_before_the_sessions_and_is_no_session() {
+        let mut sessions = Sessions::default();
+        sessions.add_surplus(7);
+        sessions.open(FIRST.0, 1);
+        crate::testing::assert_encoding(
+            &sessions,
+            &[2, 0, 7, 0, 1, 0, 8],
+            r#"[[0,{"sequence":7,"used":0}],[1,{"sequence":0,"used":8}]]"#,
+        );
+        let read = Sessions::from(sessions.entries().collect::<Vec<_>>());
+        assert_eq!((read.number(Slot(3)), read.last(SURPLUS)), (Slot(10), None));
     }
 
     #[test]

@@ -24,6 +24,13 @@ pub struct Snapshot {
     pub epoch: Option<Box<Epoch>>,
 }
 
+impl Snapshot {
+    /// The last [number](crate::Replica::number) that it covers.
+    pub fn number(&self) -> Slot {
+        self.sessions.number(self.slot)
+    }
+}
+
 /// A snapshot for people, who need not read that its epoch is the founders'.
 #[derive(Serialize, Deserialize)]
 #[serde(rename = "Snapshot")]

@@ -2,9 +2,9 @@
 
 use std::collections::VecDeque;
 
-use spec::{Command, History, Slot};
+use spec::Slot;
 
-use crate::payload::Payload;
+use super::numbered_log::NumberedLog;
 use crate::state_machine::AppliedLog;
 
 /// The limits of a chunk. Small chunks grow and are freed in bounded time, however long the log is.
@@ -73,7 +73,7 @@ impl Notes {
 /// The log with its notes, as a state machine reads it.
 pub(super) struct NotedLog<'a> {
     pub(super) notes: &'a Notes,
-    pub(super) history: &'a History<Payload>,
+    pub(super) log: NumberedLog<'a>,
     pub(super) first: Slot,
     pub(super) last: Slot,
 }
@@ -89,8 +89,7 @@ impl AppliedLog for NotedLog<'_> {
 
     fn noted(&self, slot: Slot) -> Option<(&[u8], &[u8])> {
         let notes = self.notes.get(slot)?;
-        let Command::Update(update) = self.history.committed_command(slot)? else { return None };
-        Some((&update.value.0, notes))
+        Some((self.log.update(slot)?.1, notes))
     }
 }
 

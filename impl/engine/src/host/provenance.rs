@@ -48,9 +48,9 @@ impl Provenance {
     }
 }
 
-/// No update of a snapshot is in a later slot.
+/// No update of a snapshot has a later number.
 pub(crate) fn last_update(head: &Content) -> Slot {
-    Provenance::of(head).last_update.unwrap_or(head.slot())
+    Provenance::of(head).last_update.unwrap_or(head.number())
 }
 
 #[cfg(test)]

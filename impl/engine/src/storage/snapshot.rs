@@ -43,6 +43,12 @@ impl Content {
         self.protocol.slot
     }
 
+    /// The last number that it covers.
+    #[must_use]
+    pub fn number(&self) -> Slot {
+        self.protocol.number()
+    }
+
     /// Serialises the content.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {

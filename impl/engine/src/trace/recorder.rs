@@ -5,7 +5,6 @@ use std::io;
 
 use litemap::LiteMap;
 use serde::Serialize;
-use spec::internal::{Batch, MessageBatch};
 use spec::{Config, Delivery, Durable, Input, LocalTime, Message, Record, ServerId, Slot, Span, Timer};
 
 use super::deeds::{Deed, Deeds};
@@ -27,8 +26,7 @@ const FILE_HEADS: usize = 4;
 // simulation reads them back.
 const DID: u8 = 0;
 const OWN_AT_SAME_TIME: [u8; 3] = [1, 0, 0];
-const NEXT_BARE: [u8; 2] = [2, 0];
-const NEXT_COMMAND: [u8; 2] = [2, 1];
+const NEXT_READ: [u8; 2] = [2, 0];
 
 /// The trace of one server, from its start on.
 #[derive(Debug)]
@@ -236,30 +234,10 @@ impl Recorder {
         self.arrived = at;
     }
 
-    pub(crate) fn batch(&mut self, group: u16, now: LocalTime, batch: &Batch<Payload>) {
-        let inputs = batch.clone().into_inputs();
-        let Some((first, further)) = inputs.split_first() else { return };
-        self.note_deeds();
-        // Replay has the commands that this server has sent to itself.
-        let is_own = matches!(batch, Batch::Receive((from, _), _) if *from == self.origin.server);
-        for input in further {
-            match input {
-                Input::Submit(command) | Input::Receive { message: Message::Propose { command, .. }, .. }
-                    if !is_own =>
-                {
-                    self.frame.extend_from_slice(&NEXT_COMMAND);
-                    self.encode(command);
-                }
-                _ => self.frame.extend_from_slice(&NEXT_BARE),
-            }
-        }
-        self.input(group, now, first);
-    }
-
     pub(crate) fn reads(&mut self, group: u16, now: LocalTime, mut reads: std::ops::Range<spec::ReadId>) {
         let Some(first) = reads.next() else { return };
         self.note_deeds();
-        reads.for_each(|_| self.frame.extend_from_slice(&NEXT_BARE));
+        reads.for_each(|_| self.frame.extend_from_slice(&NEXT_READ));
         self.input(group, now, &Input::Read(first));
     }
 
@@ -284,13 +262,6 @@ impl Recorder {
     #[inline]
     pub(crate) fn sent(&mut self, group: u16, to: ServerId, message: &Message<Payload>) {
         self.done.add(group, Deed::Sent(to, message));
-    }
-
-    pub(crate) fn sent_run(&mut self, group: u16, to: ServerId, run: &MessageBatch<Payload>) {
-        match run {
-            MessageBatch::One(message) => self.sent(group, to, message),
-            _ => run.clone().into_messages().iter().for_each(|message| self.sent(group, to, message)),
-        }
     }
 
     pub(crate) fn armed(&mut self, group: u16, timer: Timer) {

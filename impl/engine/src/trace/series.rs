@@ -1,5 +1,5 @@
-//! Under load, most inputs arrive in series: client commands, or proposals or votes for consecutive slots. Only
-//! the first input of a series is written in full.
+//! Reads the series of traces up to format 13: client commands, or proposals or votes for consecutive slots. Only the first input of a
+//! series is written in full.
 
 use spec::{Command, Input, Message, ServerId, Slot, View};
 

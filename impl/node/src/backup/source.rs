@@ -46,7 +46,7 @@ impl Source {
         let machines = if self.kind == Kind::Merged { 1 } else { self.groups };
         let asked: Vec<_> = (0..machines).map(|group| (group, node.group(group).freeze())).collect();
         let parts = asked.into_iter().map(|(group, taken)| match taken.wait() {
-            Ok(Some((head, state))) => Ok((head.slot(), state)),
+            Ok(Some((head, state))) => Ok((head.number(), state)),
             Ok(None) => Err(BackupError::NoSnapshots.into()),
             Err(error) if error.kind() == ErrorKind::Removed => Err(BackupError::NoMember(group).into()),
             Err(error) => Err(error),

@@ -3,12 +3,13 @@
 
 use std::path::Path;
 
+use leasehold_engine::bundle;
 use leasehold_engine::host::{is_marker, is_switch_of_store};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::storage::wal::{Identity, first_state_bytes};
 use leasehold_store::kv::Change;
 use leasehold_store::kv::control::Control;
-use spec::{Command, Record, Slot};
+use spec::{Record, Slot};
 
 use super::Kind;
 
@@ -44,8 +45,10 @@ impl Evidence {
         }
         for (_, record) in records {
             match record {
-                Record::Vote { command: Command::Update(update), .. }
-                | Record::Learnt { command: Command::Update(update), .. } => evidence.add(&update.value.0),
+                Record::Vote { command, .. } | Record::Learnt { command, .. } => {
+                    let updates = command.updates().iter().flat_map(|it| bundle::updates(&it.value.0));
+                    updates.for_each(|update| evidence.add(update));
+                }
                 Record::Snapshot(snapshot) if snapshot.slot > Slot::NONE => evidence.has_data = true,
                 Record::Lacks { .. } => evidence.has_data = true,
                 _ => {}

@@ -13,6 +13,8 @@ pub struct Findings {
     pub reads: u64,
     /// Answered updates and reads of the embedding programs.
     pub by_programs: u64,
+    /// Updates that shared their slot with an earlier one.
+    pub bundled: u64,
     /// Payments between accounts in a store of several groups.
     pub payments: u64,
     /// Atomic reads of all accounts.
@@ -72,6 +74,7 @@ impl Findings {
         self.sessions_lost += other.sessions_lost;
         self.reads += other.reads;
         self.by_programs += other.by_programs;
+        self.bundled += other.bundled;
         self.payments += other.payments;
         self.audits += other.audits;
         self.moves += other.moves;

@@ -12,8 +12,8 @@ use super::world::{Decision, Mistake, Place, Probe, Variant, World, listed, requ
 pub(super) const DECISION: Decision = Decision {
     name: "switch",
     handler: "integrity/switch.rs",
-    claim: "the switch follows the last upgrade of a used cluster, and precedes a new cluster's first update",
-    mistakes: &[LAGGING_LEADER_SWITCHES, FIRST_UPDATE_NOT_HELD, SILENT_PEER_UPGRADED],
+    claim: "the switch follows the last upgrade of a used cluster, and precedes every bundle and a new cluster's first update",
+    mistakes: &[LAGGING_LEADER_SWITCHES, FIRST_UPDATE_NOT_HELD, SILENT_PEER_UPGRADED, BUNDLE_BEFORE_SWITCH],
     explore: explore::<State>,
 };
 
@@ -25,6 +25,8 @@ const FIRST_UPDATE_NOT_HELD: Mistake =
     Mistake { name: "first-update-not-held", instead: "a new cluster's updates do not wait for the switch" };
 const SILENT_PEER_UPGRADED: Mistake =
     Mistake { name: "silent-peer-upgraded", instead: "a peer that was not heard counts as upgraded" };
+const BUNDLE_BEFORE_SWITCH: Mistake =
+    Mistake { name: "bundle-before-switch", instead: "a server proposes bundles as soon as it is upgraded" };
 
 const SERVERS: [ServerId; 3] = [ServerId(0), ServerId(1), ServerId(2)];
 /// The handler sees only whether a log has an update, so one stands for any number.
@@ -62,6 +64,7 @@ enum Action {
     Upgrade(ServerId),
     Apply(ServerId),
     Update(ServerId),
+    Bundle(ServerId),
     Switch,
     Choose(usize),
     Lead(ServerId),
@@ -117,7 +120,13 @@ impl World for State {
 
     fn actions(&self, actions: &mut Vec<Action>) {
         for me in SERVERS {
-            actions.extend([Action::Upgrade(me), Action::Apply(me), Action::Update(me), Action::Lead(me)]);
+            actions.extend([
+                Action::Upgrade(me),
+                Action::Apply(me),
+                Action::Update(me),
+                Action::Bundle(me),
+                Action::Lead(me),
+            ]);
             actions.extend(SERVERS.into_iter().filter(|&peer| peer != me).map(|peer| Action::Hear(me, peer)));
         }
         actions.extend((0..self.open.len()).map(Action::Choose).chain([Action::Switch]));
@@ -144,6 +153,16 @@ impl World for State {
                 require(
                     self.count(Entry::Update) < UPDATES && (!holds || variant.is(FIRST_UPDATE_NOT_HELD)),
                 )?;
+                self.open.push(Entry::Update);
+            }
+            Action::Bundle(me) => {
+                let is_allowed =
+                    self.facts(me, variant).furthest.allows_bundles() || variant.is(BUNDLE_BEFORE_SWITCH);
+                require(self.upgraded.contains(me) && is_allowed && self.count(Entry::Update) < UPDATES)?;
+                if !self.log.contains(&Entry::Switch) {
+                    self.fault =
+                        Some("a bundle is proposed while a server of the last release may be listened to");
+                }
                 self.open.push(Entry::Update);
             }
             Action::Switch => {
@@ -177,7 +196,7 @@ impl World for State {
         match *action {
             Action::Hear(me, peer) => Place::Arrow { from: peer.0, to: me.0 },
             Action::Upgrade(me) => Place::Fault(me.0),
-            Action::Apply(me) | Action::Update(me) | Action::Lead(me) => Place::At(me.0),
+            Action::Apply(me) | Action::Update(me) | Action::Bundle(me) | Action::Lead(me) => Place::At(me.0),
             Action::Switch => Place::At(self.leader.0),
             Action::Choose(_) => Place::Across,
         }
@@ -216,6 +235,7 @@ impl Display for Action {
             Self::Upgrade(me) => write!(f, "server {me} restarts with this release"),
             Self::Apply(me) => write!(f, "server {me} applies the log"),
             Self::Update(me) => write!(f, "server {me} passes a client's update on"),
+            Self::Bundle(me) => write!(f, "server {me} proposes a bundle"),
             Self::Switch => f.write_str("the leader proposes the switch"),
             Self::Choose(place) => write!(f, "open proposal {place} is chosen"),
             Self::Lead(me) => write!(f, "server {me} takes over, and the open proposals are lost"),

@@ -31,7 +31,7 @@ pub struct Setting {
     pub(super) lag: i64,
     /// Whether that also holds for a server's messages to itself.
     pub(super) own_late: bool,
-    /// Whether inputs that arrive together are taken as one batch.
+    /// Whether reads that arrive together are taken as one batch, and updates as one bundle.
     pub(super) batches: bool,
     /// Whether each server has a twin, and each batch is compared with its single inputs. That takes most of a run's time.
     pub(super) compares: bool,

@@ -95,6 +95,7 @@ impl Scope {
         line.count("damaged-disks", self.damages);
         for (name, is_on) in [
             ("opens-session", limits.opens),
+            ("bundles", limits.bundles),
             ("ordered-changes", limits.changes_in_order),
             ("no-server-symmetry", limits.distinct_servers),
             ("no-update-symmetry", limits.distinct_updates),

@@ -5,6 +5,9 @@ use super::features::{
 };
 use super::{Limits, ONE_PACE, Scope};
 
+const BUNDLES: Limits = Limits { bundles: true, distinct_updates: true, ..Limits::NONE };
+const BUNDLE_APPLIED: &str = "a bundle is applied";
+
 pub(super) const QUEUES: &[Scope] = &[
     Scope { large: true, ..THREE_SLOTS },
     Scope {
@@ -68,6 +71,30 @@ pub(super) const QUEUES: &[Scope] = &[
             "a forwarded request finds the queue full",
             "a client is told that the server is busy",
         ],
+        ..Scope::BASE
+    },
+    Scope {
+        name: "bundles",
+        purpose: "two updates share a slot, a second leader may propose one of them again, and a snapshot stands for them",
+        begun: true,
+        candidates: Some(2),
+        compactions: 1,
+        limits: BUNDLES,
+        probes: &[SLOTS, SNAPSHOTS, BUNDLE_APPLIED],
+        ..Scope::BASE
+    },
+    Scope {
+        name: "bundles-restart",
+        purpose: "an update follows a bundle, and any server restarts from its log or from a snapshot",
+        begun: true,
+        views: 1,
+        candidates: Some(1),
+        updates: 3,
+        compactions: 1,
+        crashes: 1,
+        crashes_together: Some(1),
+        limits: BUNDLES,
+        probes: &[SLOTS, BUNDLE_APPLIED, "an update follows a bundle"],
         ..Scope::BASE
     },
     Scope {

@@ -65,6 +65,8 @@ const TOPICS: &[(&str, &[&str])] = &[
             "retries",
             "one-client",
             "evicted",
+            "bundles",
+            "bundles-restart",
         ],
     ),
     (

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use spec::{History, Incarnation, Slot};
 
-use crate::scope::Value;
+use crate::scope::{Scope, Value};
 use crate::state::{Choice, Kept};
 
 /// The part of a server's state that properties depend on.
@@ -31,12 +31,18 @@ pub struct Facts {
 
 impl Facts {
     /// The values of a history, by slot; updates in compacted slots come from the snapshot that covers them.
-    pub fn values(history: &History<Value>, snapshots: &[Kept], committed_only: bool) -> Vec<(Slot, Choice)> {
+    pub fn values(
+        scope: &Scope,
+        history: &History<Value>,
+        snapshots: &[Kept],
+        committed_only: bool,
+    ) -> Vec<(Slot, Choice)> {
+        let choice = if scope.limits.bundles { Choice::Part } else { Choice::Update };
         let base = snapshots.iter().find(|kept| kept.snapshot.slot == history.base());
         let compacted = base.into_iter().flat_map(|kept| &kept.applied);
         let held = history.above(Slot::NONE).filter(|(_, entry)| entry.committed || !committed_only);
         compacted
-            .map(|&(slot, value)| (slot, Choice::Update(value)))
+            .map(|&(slot, value)| (slot, choice(value)))
             .chain(held.map(|(slot, entry)| (slot, Choice::from(&entry.command))))
             .collect()
     }

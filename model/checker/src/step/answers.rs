@@ -9,7 +9,7 @@ use crate::state::{Node, READ_ELSEWHERE};
 /// The request that an input submits, if any.
 pub(crate) fn submitted(scope: &Scope, input: Input) -> Option<RequestId> {
     match input {
-        Input::Submit(value) => scope.command(value).request(),
+        Input::Submit(value) => scope.command(value).requests().last(),
         Input::Change(number) => Some(RequestId::Change { nonce: number.into() }),
         _ => None,
     }

@@ -4,7 +4,7 @@
 //!
 //! A new one says in `can_fail` which bounds a violation needs. `model/src/tell/why.rs` explains violations.
 
-use spec::{Epoch, Phase, Rules, ServerId};
+use spec::{Epoch, Phase, Rules, ServerId, Slot};
 
 use crate::scope::Scope;
 use crate::state::{Broken, Choice, FactsRef, Ghost, NodeRef};
@@ -57,8 +57,8 @@ pub const PROPERTIES: &[Property] = &[
     },
     Property {
         name: "prefixes",
-        says: "Applied histories are prefixes of one another, and no server skips an update that another applied (invariant I9).",
-        holds: |seen| prefixes(seen.servers),
+        says: "Applied histories are prefixes of one another, and no server skips an update that another applied (invariant I9). Each update of a bundle has its own number.",
+        holds: |seen| prefixes(seen.servers) && seen.ghost.stands(Broken::Misnumbered),
     },
     Property {
         name: "at most once",
@@ -121,7 +121,7 @@ pub const PROPERTIES: &[Property] = &[
     },
     Property {
         name: BATCHES,
-        says: "A server that takes several proposals, votes or updates at once does what it would do with them one by one. Its read window is open just when it would serve a read at once.",
+        says: "A server that takes several reads at once does what it would do with them one by one, except that they share a round. Its read window is open just when it would serve a read at once.",
         // It needs the network, so `System::holds` judges it.
         holds: |_| true,
     },
@@ -204,16 +204,17 @@ pub fn can_fail(property: &str, scope: &Scope) -> bool {
 fn learnt_is_chosen(seen: &Seen<'_>) -> bool {
     let mut learnt = seen.servers.iter().flat_map(|server| &server.0.value.committed);
     learnt.all(|(slot, learnt)| {
-        matches!(learnt, Choice::Open(1..)) || seen.ghost.chosen.get(slot) == Some(learnt)
+        matches!(learnt, Choice::Open(1..))
+            || seen.ghost.chosen.get(slot).is_some_and(|it| it.agrees(*learnt))
     })
 }
 
 fn acknowledged_survives(seen: &Seen<'_>) -> bool {
     let membership = &seen.epoch.membership;
     seen.ghost.acknowledged.iter().all(|(&slot, &value)| {
-        let held = (slot, Choice::Update(value));
+        let holds = |&(at, choice): &(Slot, Choice)| at == slot && choice.holds(value);
         let finds = |voter: &ServerId| {
-            recovers_first(seen, *voter) || seen.servers[usize::from(voter.0)].disk.contains(&held)
+            recovers_first(seen, *voter) || seen.servers[usize::from(voter.0)].disk.iter().any(holds)
         };
         !is_quorum(membership, Phase::One, membership.voters.iter().filter(|voter| !finds(voter)).collect())
     })

@@ -22,7 +22,7 @@ impl System {
         }
         // With one view, two values of a slot are always of different runs.
         let has_rivals = self.scope.views > 1
-            && values.iter().any(|one| values.iter().any(|other| one.0 == other.0 && one.1 != other.1));
+            && values.iter().any(|one| values.iter().any(|other| one.0 == other.0 && !one.1.agrees(other.1)));
         AT_STAKE
             .into_iter()
             .zip([has_rivals, holders.count_ones() > 1])

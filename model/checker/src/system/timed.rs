@@ -9,7 +9,7 @@ use litemap::LiteMap;
 use spec::{ServerId, Timer};
 
 use super::memory::Memory;
-use super::properties::{self, BATCHES, RECOVERABILITY, bit};
+use super::properties::{self, RECOVERABILITY, bit};
 use super::{Action, System};
 use crate::random::Random;
 use crate::scope::SERVERS_MAX;
@@ -116,11 +116,8 @@ impl Timed<'_> {
         }
         let arrived = self.flying.remove(&self.now).unwrap_or_default();
         for server in self.system.servers() {
-            let own: Vec<_> = arrived.iter().copied().filter(|it| it.to == server).collect();
-            if self.system.differs_in_runs(self.state.nodes[usize::from(server.0)], &own) {
-                judge(self.system.looked_for & bit(BATCHES))?;
-            }
-            own.into_iter().try_for_each(|message| self.give(server, Input::Deliver(message)))?;
+            let mut own = arrived.iter().filter(|it| it.to == server);
+            own.try_for_each(|&message| self.give(server, Input::Deliver(message)))?;
             for (timer, input) in TIMERS {
                 if self.timers.get(&(server, timer)).is_some_and(|&due| due <= self.now) {
                     self.timers.remove(&(server, timer));

@@ -20,7 +20,7 @@ impl Variant {
         self == Self::CheckpointForgetsPromise
     }
 
-    /// Whether a server takes only the first message of a batch.
+    /// Whether a server takes only the first read of a batch.
     pub(crate) fn cuts_batches_short(self) -> bool {
         self == Self::BatchCutShort
     }

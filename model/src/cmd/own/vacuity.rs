@@ -178,7 +178,7 @@ fn counts(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
     let is_proposed_once = !(scope.forward || allowed.changes || scope.disks_fail());
     let has_room =
         [limits.window, limits.window_values, limits.slots_ahead_max, limits.waiting_max] == [None; 4];
-    let is_proposed_at_once = is_proposed_once && has_room && scope.sessions_max.is_none();
+    let is_proposed_at_once = is_proposed_once && has_room && scope.sessions_max.is_none() && !limits.bundles;
     // A read asks for a round without the timer, which is all that `rounds_together` counts.
     let rounds = scope.rounds_together.filter(|_| scope.reads == 0);
     // A snapshot that is lost can be taken again.
@@ -250,6 +250,12 @@ fn switches(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
             limits.opens,
             allowed.updates,
             "without an update to stand for: set updates and slots to at least 1",
+        ),
+        needs(
+            "limits.bundles",
+            limits.bundles,
+            allowed.updates && scope.updates > 1,
+            "without two updates: set updates to at least 2, and slots to at least 1",
         ),
         needs("limits.backoff", limits.backoff, peers, PEERS),
         needs(

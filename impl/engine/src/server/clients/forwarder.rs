@@ -9,7 +9,8 @@ use spec::{LocalTime, SessionId};
 
 use crate::failure::Failure;
 use crate::host::backlog::WAITING_BYTES_MAX;
-use crate::host::{Applied, Done, NodeError};
+use crate::host::callers::Callers;
+use crate::host::{Done, NodeError};
 use crate::payload::Payload;
 use crate::rng::Rng;
 use crate::session::{Operation, Outcome, Session};
@@ -54,14 +55,14 @@ impl LocalRequest {
 /// The channel for a request's response.
 #[derive(Debug)]
 enum Responder {
-    Update(Done<Applied>),
+    Update(Callers),
     Query(Done<Vec<u8>>),
 }
 
 impl Responder {
     fn is_closed(&self) -> bool {
         match self {
-            Self::Update(done) => done.is_closed(),
+            Self::Update(callers) => callers.are_gone(),
             Self::Query(done) => done.is_closed(),
         }
     }
@@ -70,11 +71,11 @@ impl Responder {
     fn end(self, ended: Result<Outcome, NodeError>) {
         match (self, ended) {
             (responder, Ok(Outcome::Removed(_))) => responder.end(Err(NodeError::Removed)),
-            (Self::Update(done), Ok(Outcome::Applied { slot, result })) => {
-                let _ = done.send(Ok((slot, result.0.to_vec())));
+            (Self::Update(callers), Ok(Outcome::Applied { slot, result })) => {
+                callers.end(Ok((slot, &result.0)));
             }
-            (Self::Update(done), ended) => {
-                let _ = done.send(Err(ended.err().unwrap_or(NodeError::OutcomeUnknown)));
+            (Self::Update(callers), ended) => {
+                callers.end(Err(ended.err().unwrap_or(NodeError::OutcomeUnknown)));
             }
             (Self::Query(done), Ok(Outcome::Value { value, .. })) => {
                 let _ = done.send(Ok(value.0.to_vec()));
@@ -114,8 +115,8 @@ impl Forwarder {
     }
 
     /// Takes over an update that may have been sent. It keeps its place in its session, so it is applied once.
-    pub(crate) fn adopt(&mut self, place: (SessionId, u64), update: Payload, done: Done<Applied>) {
-        self.adopted.push((place, LocalRequest(Operation::Propose(update), Responder::Update(done))));
+    pub(crate) fn adopt(&mut self, place: (SessionId, u64), update: Payload, callers: Callers) {
+        self.adopted.push((place, LocalRequest(Operation::Propose(update), Responder::Update(callers))));
     }
 
     /// Ends all requests, because the group is removed.
@@ -129,8 +130,8 @@ impl Forwarder {
     }
 
     /// Queues an update from the embedding program.
-    pub(crate) fn propose(&mut self, update: Payload, done: Done<Applied>) {
-        self.enqueue(LocalRequest(Operation::Propose(update), Responder::Update(done)));
+    pub(crate) fn propose(&mut self, update: Payload, callers: Callers) {
+        self.enqueue(LocalRequest(Operation::Propose(update), Responder::Update(callers)));
     }
 
     /// Queues a query from the embedding program.
@@ -271,8 +272,8 @@ mod tests {
     #[test]
     fn an_adopted_update_goes_to_the_leader_in_its_old_place_and_an_abandoned_one_nowhere() {
         let (mut group, (done, _applied), session) = (group(), oneshot::channel(), SessionId(Slot(7)));
-        group.adopt((session, 4), "u".into(), done);
-        group.propose("abandoned".into(), oneshot::channel().0);
+        group.adopt((session, 4), "u".into(), done.into());
+        group.propose("abandoned".into(), oneshot::channel().0.into());
         let [(to, request)] = &group.poll(NOW)[..] else { panic!("one request") };
         let update = Ask::Update(Update { session, sequence: 4, value: "u".into() });
         assert_eq!((*to, &request.ask), (address(2), &update));
@@ -283,7 +284,7 @@ mod tests {
         let mut group = group();
         assert_eq!(group.next_send(), None);
         let ((update, mut applied), (query, mut value)) = (oneshot::channel(), oneshot::channel());
-        group.propose("u".into(), update);
+        group.propose("u".into(), update.into());
         group.query("q".into(), query);
         assert!(group.next_send().is_some());
         let [(_, open), (_, read)] = &group.poll(NOW)[..] else { panic!("two requests") };

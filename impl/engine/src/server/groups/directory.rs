@@ -42,7 +42,7 @@ impl Directory {
 
     /// Notes that a server in the epoch `name` has committed a slot. One after the change shows that a quorum of the new voters
     /// knows all before it.
-    pub(crate) fn note_committed(&mut self, group: u16, name: Slot, committed: Slot) {
+    fn note_committed(&mut self, group: u16, name: Slot, committed: Slot) {
         if let Some(entry) = self.groups.get_mut(&group) {
             entry.is_settled |= entry.epoch.name == name && committed > name;
         }

@@ -3,6 +3,7 @@
 use leasehold_transport::Network;
 use spec::internal::apply::{MadeBy, RestorePlan, StoredTrust};
 use spec::internal::checkpoint::begin_recovery;
+use spec::internal::numbers;
 use spec::{Config, Effects, Input, LocalTime, Membership, Record, Slot, View};
 
 use super::group::Group;
@@ -70,7 +71,9 @@ impl<S: StateMachine> GroupStart<'_, S> {
             return Err(GroupError::Lost { group: id, slot, alarms: damage.join("; ") });
         }
         alarms.extend(damage);
+        let (base_number, committed) = numbers(&durable);
         let progress_of_snapshots = Progress::since(durable.history.base())
+            .with_number(base_number)
             .with_size(snapshot.as_ref().map_or(0, |snapshot| snapshot.body.edition().bytes))
             .with_unwritten(checkpoint::is_logged(durable.history.base().next(), &records));
         drop(records); // Before the state is loaded, to lower the peak of memory.
@@ -82,12 +85,13 @@ impl<S: StateMachine> GroupStart<'_, S> {
             0 => MadeBy::Restore,
             _ => MadeBy::Recover,
         };
-        let (committed, owner) = (durable.history.committed(), owner(setup.cluster, setup.server, Some(id)));
-        let directory = StoredTrust { trust, is_new, snapshot: base, committed, made_by, owner, random };
+        let owner = owner(setup.cluster, setup.server, Some(id));
+        let directory =
+            StoredTrust { trust, is_new, snapshot: base_number, committed, made_by, owner, random };
         let mut applier = start_applier(directory, &machine);
-        let plan = snapshot.as_ref().map(|it| applier.plan_restore(base, last_update(&it.head)));
+        let plan = snapshot.as_ref().map(|it| applier.plan_restore(base_number, last_update(&it.head)));
         if plan == Some(RestorePlan::Nothing) {
-            applier.on_snapshot(base, base);
+            applier.on_snapshot(base_number, base_number);
         }
         // Before the machine applies anything. If the disk fails, the first step tries again and says so.
         let _ = io.store_trust(Some(id), applier.trust());
@@ -143,7 +147,7 @@ impl<S: StateMachine> GroupStart<'_, S> {
         }
         io.execute(listed, &mut group, now);
         // In an idle cluster the barrier also makes a slot of which a peer can take a new snapshot.
-        if needs_peer || applier.has_open_word() || applier.on_disk() > group.replica.applied() {
+        if needs_peer || applier.has_open_word() || applier.on_disk() > group.replica.number() {
             group.host.barriers().push(io.rng().next_u64(), Purpose::FindEnd);
         }
         if let Some(snapshot) = unlogged {

@@ -65,6 +65,10 @@ pub(crate) fn answer_index_queries(
             groups: core.groups.directory().iter().map(|(id, _)| id).collect(),
         });
         let value = answer.map(|it| it.encode()).unwrap_or_default().into();
+        let as_of = match core.groups.get(id) {
+            Some(group) if !core.io.endpoint.is_server(to) => group.host.numbering().slot(as_of),
+            _ => as_of,
+        };
         replies.push(Reply::Client(to, id, Response { number, answer: Answer::Value { value, as_of } }));
     }
 }

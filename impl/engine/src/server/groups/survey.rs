@@ -1,7 +1,8 @@
 //! How every group is doing, hosted here or not. At each heartbeat a server asks each group's members for their status, as a client
 //! would. The members of the first group have it from each other's heartbeats.
 //!
-//! While a group has no known leader, all other servers are asked for its members: it may have moved.
+//! While a group has no known leader, all other servers are asked for its members: it may have moved. Until a change of members is
+//! settled, the members are asked for that too.
 
 use leasehold_transport::Network;
 use litemap::LiteMap;
@@ -80,7 +81,7 @@ impl Survey {
         let known: ServerSet = endpoint.addresses().keys().copied().collect();
         for (id, epoch) in groups.directory().iter() {
             let replica = groups.get(id).map(|group| &group.replica);
-            self.note_chosen(id, replica.map_or(Slot::NONE, |it| it.history().committed()), now);
+            self.note_chosen(id, replica.map_or(Slot::NONE, spec::Replica::number), now);
             self.note_contact(id, epoch, me, now);
             let has_leader = self.leader(id, groups, now).is_some();
             let Answers { leaderless_since: since, chosen_at_contact, .. } =
@@ -94,6 +95,7 @@ impl Survey {
             let searched = match ahead {
                 Some(status) => [ServerId(status.server)].into_iter().collect(),
                 None if self.round.is_multiple_of(SEARCH_EVERY) && !has_leader => searched,
+                None if epoch.name > Slot::NONE && !groups.directory().is_settled(id) => polled,
                 None => ServerSet::EMPTY,
             };
             for (servers, ask) in [(polled, Ask::Status), (searched.without(me), Ask::Members)] {

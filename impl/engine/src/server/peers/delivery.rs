@@ -28,7 +28,7 @@ enum Kind {
 }
 
 pub(crate) fn proposal_key(group: u16, view: View, slot: Slot) -> Key {
-    Key::of((Kind::Proposal, group, view)).plus(slot.0)
+    Key::of((Kind::Proposal, group, view, slot))
 }
 
 pub(crate) fn chosen_key(group: u16, first: Slot) -> Key {
@@ -71,11 +71,10 @@ pub(crate) fn of(group: u16, message: &PeerMessage<&Message<Payload>>) -> (Prior
         | PeerMessage::Response(Response { answer: Answer::Status(_) | Answer::Members(_), .. }) => {
             return (Priority::Urgent, None);
         }
-        // `runs` gives proposals the key of each slot.
         PeerMessage::StateHash(..)
         | PeerMessage::Failed(..)
-        | PeerMessage::Proposals(_)
-        | PeerMessage::Votes(_) => return (Priority::Normal, None),
+        | PeerMessage::Proposals { .. }
+        | PeerMessage::Votes { .. } => return (Priority::Normal, None),
         PeerMessage::Read { number, .. } => Key::of((Kind::Read, group, number)),
         PeerMessage::ReadAnswer { number, value } => {
             Key::of((Kind::ReadAnswer, group, number, value.is_some()))

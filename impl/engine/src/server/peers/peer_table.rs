@@ -9,7 +9,6 @@ use std::net::SocketAddr;
 
 use leasehold_transport::{Network, Received};
 use litemap::LiteMap;
-use spec::internal::MessageBatch;
 use spec::internal::fencing::{Expectation, Fence, LogReport};
 use spec::internal::lineage::Lineage;
 use spec::internal::switch::{self, Facts, Stage};
@@ -352,13 +351,11 @@ impl Peers {
         &mut self,
         from: ServerId,
         group: u16,
-        run: &MessageBatch<Payload>,
+        message: &Message<Payload>,
         now: LocalTime,
     ) {
-        let slot = match *run {
-            MessageBatch::One(Message::Grant { committed: slot, .. } | Message::Accept { slot, .. }) => slot,
-            MessageBatch::Accept(votes) => Slot(votes.end().0.saturating_sub(1)),
-            _ => return,
+        let (Message::Grant { committed: slot, .. } | Message::Accept { slot, .. }) = *message else {
+            return;
         };
         let Some(peer) = self.get_mut(from) else { return };
         let (furthest, at) = peer.progress.entry(group).or_insert((slot, now));
@@ -579,7 +576,7 @@ mod tests {
         let (mut peers, view) = (Peers::new(ServerId(0), all, own, None), View::new(1, ServerId(0)));
         for (server, slot, at) in [(1, 9, 1), (2, 5, 7), (3, 7, 8)] {
             let message = Message::Accept { view, slot: Slot(slot) };
-            peers.note_progress(ServerId(server), 0, &MessageBatch::One(message), LocalTime(at));
+            peers.note_progress(ServerId(server), 0, &message, LocalTime(at));
         }
         let furthest = |group, since| peers.furthest(all, group, LocalTime(since));
         assert_eq!([0, 5, 9].map(|since| furthest(0, since)), [Some(ServerId(1)), Some(ServerId(3)), None]);

@@ -200,8 +200,7 @@ pub(crate) fn observe(core: &mut Core<impl Clock, impl Storage, impl Network, im
     }
     core.telemetry.note_need(core.survey.is_unneeded(), now);
     if core.peers.has_heartbeats() {
-        let committed = group.replica.history().committed();
-        core.telemetry.note_lag(core.peers.furthest_committed(), committed, now);
+        core.telemetry.note_lag(core.peers.furthest_committed(), group.replica.number(), now);
     }
     if core.telemetry.looks_for_overflow(now) {
         core.io.endpoint.look_for_overflow();
@@ -274,7 +273,7 @@ pub(crate) fn tend_audits(
             snapshots.ask(replica.applied(), replica.applied(), now);
         }
         let bytes = host.work().applied_bytes;
-        let has_piled_up = || snapshots.is_an_interval_behind(replica.applied(), bytes, policy);
+        let has_piled_up = || snapshots.is_an_interval_behind(replica.number(), bytes, policy);
         host.tend_audit(replica, has_piled_up, &mut core.alarms, now);
     }
     Ok(())

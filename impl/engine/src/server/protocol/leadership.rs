@@ -84,7 +84,7 @@ pub(crate) fn leave_hung_machines(
     for id in core.groups.hosted_ids() {
         let Some(roster) = core.roster(id).filter(|it| it.group.leads()) else { continue };
         let (host, replica) = (&roster.group.host, &roster.group.replica);
-        let slots = (host.applied(replica), replica.history().last());
+        let slots = (host.applied(replica), host.numbering().number(replica.history().last()));
         match handover::decide(
             host.is_unfit(),
             (host.delay(roster.now), HUNG_AFTER),

@@ -31,8 +31,8 @@ pub(crate) fn advance<C: Clock, D: Storage, N: Network, S: StateMachine>(
     for Group { id, replica, timers, snapshots, .. } in groups.hosted() {
         recorder.state(*id, replica, timers.running().collect(), snapshots.logged());
     }
-    for (records, (group, to, run)) in waiting {
-        run.into_messages().iter().for_each(|message| recorder.held(group, to, message, records as u64));
+    for (records, (group, to, message)) in waiting {
+        recorder.held(group, to, &message, records as u64);
     }
     recorder.end_head();
 }

@@ -36,7 +36,7 @@ const SLOT_BYTES: u64 = 112;
 /// its last snapshot is about as large as it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SnapshotPolicy {
-    /// After this many slots.
+    /// After this many slots. Each update of a bundle counts as one.
     pub slots: u64,
     /// After this many bytes of updates.
     pub bytes: u64,
@@ -85,8 +85,9 @@ impl Default for SnapshotPolicy {
 /// A group's snapshot state.
 #[derive(Debug, Default)]
 pub(crate) struct Progress {
-    /// The last slot of the latest snapshot or attempt.
+    /// The last slot and the last number of the latest snapshot or attempt. Intervals are counted in numbers.
     tried: Slot,
+    tried_number: Slot,
     /// Total bytes of updates applied at the last attempt.
     tried_bytes: u64,
     /// How many bytes all groups had logged at the last attempt.
@@ -113,8 +114,8 @@ pub(crate) struct Progress {
     held_back: Option<Snapshot>,
     /// The snapshot up to which the handlers are dropping values.
     released: Option<Snapshot>,
-    /// The slots of the last interval's snapshots that a compaction has replaced, each with the total bytes applied then.
-    compacted: VecDeque<(Slot, u64)>,
+    /// The slots of the last interval's snapshots that a compaction has replaced, each with its number and the total bytes applied then.
+    compacted: VecDeque<(Slot, Slot, u64)>,
     /// Whether a fetched snapshot is being checked and loaded.
     is_loading: bool,
     /// Whether the machine has yet to give the state that it was asked for.
@@ -147,7 +148,12 @@ pub(crate) struct Counts {
 impl Progress {
     /// The state of a group that starts from the snapshot at its history's base.
     pub(crate) fn since(base: Slot) -> Self {
-        Self { tried: base, logged: base, ..Self::default() }
+        Self { tried: base, tried_number: base, logged: base, ..Self::default() }
+    }
+
+    /// Notes the last number of that snapshot.
+    pub(crate) fn with_number(self, tried_number: Slot) -> Self {
+        Self { tried_number, ..self }
     }
 
     /// Notes the size of that snapshot.
@@ -238,14 +244,14 @@ impl Progress {
     /// stands aside for its own compaction falls behind, and has no room to fetch a snapshot.
     pub(crate) fn compact(&mut self) {
         self.ask_now();
-        if self.compacted.back().is_none_or(|&(slot, _)| slot < self.tried) {
-            self.compacted.push_back((self.tried, self.tried_bytes));
+        if self.compacted.back().is_none_or(|&(slot, ..)| slot < self.tried) {
+            self.compacted.push_back((self.tried, self.tried_number, self.tried_bytes));
         }
     }
 
     /// The last slot that the handlers may drop, as far as compactions are concerned.
     pub(crate) fn keeps_after(&self) -> Slot {
-        self.compacted.front().map_or(Slot::LAST, |&(slot, _)| slot)
+        self.compacted.front().map_or(Slot::LAST, |&(slot, ..)| slot)
     }
 
     pub(crate) fn set_loading(&mut self, is_loading: bool) {
@@ -299,7 +305,7 @@ impl Progress {
         if self.has_tried { policy } else { policy.first(before.count(), servers.count()) }
     }
 
-    /// Whether a snapshot is due, given the slots and bytes applied.
+    /// Whether a snapshot is due, given the last number and the bytes applied.
     pub(crate) fn is_due(&self, applied: Slot, applied_bytes: u64, policy: SnapshotPolicy) -> bool {
         if !self.is_idle() {
             return false;
@@ -311,16 +317,16 @@ impl Progress {
         (slots > 0 || self.is_unwritten) && (self.is_asked_for || is_far)
     }
 
-    /// The slots and bytes applied since the latest attempt.
+    /// The numbers and bytes applied since the latest attempt.
     fn since_try(&self, applied: Slot, applied_bytes: u64) -> (u64, u64) {
-        (applied.0.saturating_sub(self.tried.0), applied_bytes - self.tried_bytes)
+        (applied.0.saturating_sub(self.tried_number.0), applied_bytes - self.tried_bytes)
     }
 
     /// Lets the handlers drop what the latest snapshot covers, once the log after it is an interval long. A large state's next
     /// snapshot comes much later, and the memory is not held until then.
     pub(crate) fn release_if_due(&mut self, applied: Slot, applied_bytes: u64, policy: SnapshotPolicy) {
-        self.compacted.retain(|&(slot, bytes)| {
-            !policy.is_reached(applied.0.saturating_sub(slot.0), applied_bytes - bytes)
+        self.compacted.retain(|&(_, number, bytes)| {
+            !policy.is_reached(applied.0.saturating_sub(number.0), applied_bytes - bytes)
         });
         if self.held_back.is_some() && self.is_an_interval_behind(applied, applied_bytes, policy) {
             self.release();
@@ -388,8 +394,8 @@ impl Progress {
     }
 
     /// Notes a snapshot attempt, whether or not it succeeds. The handlers may then drop what the snapshot before covers.
-    pub(crate) fn begin_try(&mut self, applied: Slot, applied_bytes: u64) {
-        (self.tried, self.tried_bytes) = (applied, applied_bytes);
+    pub(crate) fn begin_try(&mut self, slot: Slot, number: Slot, applied_bytes: u64) {
+        (self.tried, self.tried_number, self.tried_bytes) = (slot, number, applied_bytes);
         (self.has_tried, self.is_asked_for) = (true, false);
         self.is_record_deferred = self.is_unwritten;
         self.release();
@@ -435,8 +441,10 @@ impl Progress {
     }
 
     /// Notes that a snapshot's record is logged. Its file counts as missing until [`Self::note_durable`].
-    pub(crate) fn note_logged(&mut self, slot: Slot) {
-        (self.logged, self.tried, self.is_unwritten) = (slot, self.tried.max(slot), true);
+    pub(crate) fn note_logged(&mut self, snapshot: &Snapshot) {
+        (self.logged, self.is_unwritten) = (snapshot.slot, true);
+        (self.tried, self.tried_number) =
+            (self.tried, self.tried_number).max((snapshot.slot, snapshot.number()));
     }
 
     /// Notes that the file of the latest record is durable.
@@ -499,7 +507,7 @@ mod tests {
         let state =
             progress.measure(Box::new(|out| (0..640).try_for_each(|_| out.write_all(&vec![0; 1 << 20]))));
         state(&mut io::sink()).unwrap();
-        progress.begin_try(Slot(10), 0);
+        progress.begin_try(Slot(10), Slot(10), 0);
         progress.note_durable(&Snapshot { slot: Slot(10), ..Snapshot::default() }, Origin::Own);
         let is_due = |mib| progress.is_due(Slot(20), mib * MIB, policy);
         assert_eq!([64, 639, 640].map(is_due), [false, false, true]);

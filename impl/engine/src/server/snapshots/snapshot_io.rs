@@ -106,14 +106,16 @@ pub(crate) fn request_pieces<D: Storage, N: Network, S: StateMachine>(
     io: &mut Io<D, N>,
     now: LocalTime,
 ) {
-    for Group { id, replica, fetching, receiving, host, snapshots, .. } in groups.hosted_mut() {
+    for group in groups.hosted_mut() {
+        let wanted = group.wanted_snapshot();
+        let Group { id, replica, fetching, receiving, snapshots, .. } = group;
         let mut has = replica.history().committed();
-        if let Some(least) = host.seen().applier.wanted_snapshot().filter(|_| !host.is_restoring()) {
+        if let Some(least) = wanted {
             has = Slot::NONE;
             // A source that stays silent gives way to the one that is drawn then.
             let others = replica.epoch().membership.members().filter(|&it| it != replica.config().me);
             if let Some(from) = others.max_by_key(|_| io.rng().next_u64()) {
-                fetching.want(from, least.max(snapshots.logged().next()), now, snapshots.may_fetch(now));
+                fetching.want(from, least, now, snapshots.may_fetch(now));
             }
         }
         fetching.note_path(|from| io.endpoint.round_trip(from).unwrap_or_default());
@@ -184,13 +186,12 @@ fn receive<S: StateMachine>(
     }
     let Some(loaded) = group.receiving.take_loaded() else { return Ok(()) };
     let (verified, state) = loaded.inspect_err(|_| group.snapshots.set_loading(false))?;
-    let slot = verified.head.slot();
-    if !group.host.seen().applier.admits(slot) {
+    let (slot, number) = (verified.head.slot(), verified.head.number());
+    if !group.host.seen().applier.admits(number) {
+        group.refused = Some((slot, number));
         group.snapshots.set_loading(false);
         discard(storage, (verified, state));
-        return Err(Failure::Disk(
-            "it would replace a state that is disputed, or may be ahead of the cluster".into(),
-        ));
+        return Ok(());
     }
     if let State::Loaded(_) = state {
         return write_fetched(group, storage, verified, Some(state));

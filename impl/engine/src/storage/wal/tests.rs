@@ -435,31 +435,3 @@ proptest! {
         }
     }
 }
-
-proptest! {
-    #![proptest_config(proptest::test_runner::Config::with_cases(32))]
-    #[test]
-    fn a_run_of_votes_is_written_as_its_single_records_are(
-        runs in vec((any::<u16>(), any::<(u64, u64, u8)>(), vec((1..1_u64 << 40, 0..300_usize), 0..5)), 1..4),
-    ) {
-        let [singly, together] = [false, true].map(|is_run| {
-            let dir = tempfile::tempdir().unwrap();
-            let (mut log, _) = open(dir.path(), PLAIN).unwrap();
-            for &(group, (epoch, number, leader), ref slots) in &runs {
-                let view = View { epoch: Slot(epoch), number, leader: ServerId(leader % 64) };
-                let votes: Vec<_> = slots.iter().map(|&(slot, bytes)| match vote(slot, bytes).1 {
-                    Record::Vote { slot, command, .. } => (slot, command),
-                    other => unreachable!("{other:?}"),
-                }).collect();
-                if is_run {
-                    log.append_votes(group, view, &votes);
-                } else {
-                    votes.into_iter().for_each(|(slot, command)| log.append(group, &Record::Vote { view, slot, command }));
-                }
-            }
-            log.sync().unwrap();
-            (fs::read(first_segment(dir.path())).unwrap(), format!("{:?} {:?}", log.marks, log.position))
-        });
-        prop_assert!(singly == together);
-    }
-}

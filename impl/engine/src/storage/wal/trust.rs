@@ -7,9 +7,10 @@ use spec::internal::apply::Trust;
 
 use super::error::LogError;
 use super::lineage::{TRUST_FILE, read_trust};
-use super::snapshots::snapshots_in;
+use super::snapshots::{self, snapshot_path, snapshots_in};
 use super::{begin, lock, settings};
 use crate::storage::identity::Identity;
+use crate::storage::snapshot::Body;
 use crate::storage::trusts::Trusts;
 
 /// What a data directory says of its state machines.
@@ -34,19 +35,24 @@ pub fn create_with_trust(
     })
 }
 
-/// Rewrites each record, given its group's latest snapshot. Returns whether any has changed. A cluster was founded with so many
-/// `groups`.
+/// Rewrites each record, given the last number of its group's latest snapshot. Returns whether any has changed. A cluster was founded
+/// with so many `groups`.
 ///
 /// # Errors
 /// If a server has the directory open, or the disk fails.
 pub fn change_trusts(
     dir: &Path,
+    identity: Identity,
     groups: u16,
     change: impl Fn(Trust, Slot) -> Trust,
 ) -> Result<bool, LogError> {
     let _lock = lock::take(dir)?;
     let (trusts, snapshots) = (noted_trusts(dir), snapshots_in(dir)?);
-    let latest = |group| snapshots.iter().rfind(|it| Some(it.0) == group).map_or(Slot::NONE, |it| it.1);
+    let number = |&(group, slot): &(u16, Slot)| {
+        let body = snapshots::open(&snapshot_path(dir, group, slot), identity, group, slot);
+        body.and_then(Body::verify).map_or(slot, |snapshot| snapshot.head.number())
+    };
+    let latest = |group| snapshots.iter().rfind(|it| Some(it.0) == group).map_or(Slot::NONE, number);
     let groups = || (0..groups).chain(snapshots.iter().map(|it| it.0));
     let text = trusts.changed(groups(), |group, trust| change(trust, latest(group)));
     if text == trusts.changed(groups(), |_, trust| trust) {

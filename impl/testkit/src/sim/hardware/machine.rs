@@ -115,9 +115,9 @@ impl Machine {
         self.process.as_ref().is_some_and(Server::has_state) && !self.hardware.borrow().recovers()
     }
 
-    /// Its last applied slot in a group; none if it is down, or has no replica of that group.
+    /// Its last applied number in a group; none if it is down, or has no replica of that group.
     pub(crate) fn applied(&self, group: u16) -> Option<Slot> {
-        Some(self.process.as_ref()?.replica(group)?.applied())
+        Some(self.process.as_ref()?.replica(group)?.number())
     }
 
     /// When it is next due to start or step.

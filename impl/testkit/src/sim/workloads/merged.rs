@@ -189,11 +189,11 @@ impl Workload for Merged {
 
     fn before_step(&mut self, server: usize, _: &mut SimServer, begins: bool) {
         let Some(Process { layer, .. }) = &mut self.processes[server] else { return };
-        if begins && server >= self.first_executor {
-            match self.programs[server].draw(&mut self.application) {
-                Some(Operation::Update(update, done)) => layer.propose(update, done),
-                Some(Operation::Read(query, done)) => layer.query(query, done),
-                None => {}
+        let has_program = begins && server >= self.first_executor;
+        while has_program && let Some(operation) = self.programs[server].draw(&mut self.application) {
+            match operation {
+                Operation::Update(update, done) => layer.propose(update, done),
+                Operation::Read(query, done) => layer.query(query, done),
             }
         }
     }

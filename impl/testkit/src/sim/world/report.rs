@@ -41,7 +41,7 @@ impl World {
         parts.push(format!("committed {}, applied {}", status.committed, status.applied));
         let (base, files) = (replica.history().base(), server.hardware.borrow().snapshots.slots(GROUP));
         parts.push(format!("values above {base}, snapshots {files:?}"));
-        let votes = replica.history().above(status.committed);
+        let votes = replica.history().above(replica.history().committed());
         let votes: Vec<_> = votes.map(|(_, entry)| entry.command.size_bytes()).collect();
         parts.push(format!("{} votes of {} B above", votes.len(), votes.iter().sum::<usize>()));
         parts.extend(status.recovery.map(|recovery| recovery.to_string()));

@@ -22,7 +22,9 @@ use crate::system::quorums::is_quorum;
 struct Decided {
     command: Command<Value>,
     /// What a state machine is told to do.
-    delivery: Option<Delivery<Value>>,
+    deliveries: Vec<Delivery<Value>>,
+    /// How many commands and bundled updates there have been.
+    count: u64,
     /// The open sessions with their latest updates, the idlest first.
     sessions: Vec<(SessionId, u64)>,
     epoch: Slot,
@@ -31,20 +33,28 @@ struct Decided {
 
 impl Decided {
     fn then(&self, slot: Slot, command: &Command<Value>, sessions_max: usize) -> Self {
-        let mut next = Self { command: command.clone(), delivery: None, ..self.clone() };
+        let mut next =
+            Self { command: command.clone(), deliveries: Vec::new(), count: self.count + 1, ..self.clone() };
         match *command {
             Command::Open { .. } => {
                 next.sessions.push((SessionId(slot), 0));
-                next.delivery =
-                    (next.sessions.len() > sessions_max).then(|| Delivery::Evict(next.sessions.remove(0).0));
+                let evicted = (next.sessions.len() > sessions_max).then(|| next.sessions.remove(0).0);
+                next.deliveries.extend(evicted.map(Delivery::Evict));
             }
-            Command::Update(Update { session, sequence, value }) => {
-                if let Some(at) =
-                    next.sessions.iter().position(|&(open, latest)| open == session && latest < sequence)
-                {
-                    next.sessions.remove(at);
-                    next.sessions.push((session, sequence));
-                    next.delivery = Some(Delivery::Apply { slot, session, sequence, value });
+            Command::Update(_) | Command::Bundle(_) => {
+                for (number, &Update { session, sequence, value }) in (next.count..).zip(command.updates()) {
+                    let is_fresh = |&(open, latest): &(SessionId, u64)| open == session && latest < sequence;
+                    if let Some(at) = next.sessions.iter().position(is_fresh) {
+                        next.sessions.remove(at);
+                        next.sessions.push((session, sequence));
+                        next.deliveries.push(Delivery::Apply {
+                            slot: Slot(number),
+                            session,
+                            sequence,
+                            value,
+                        });
+                    }
+                    next.count = number;
                 }
             }
             Command::Change(ref change) if change.replaces == self.epoch => {
@@ -79,7 +89,14 @@ fn index(number: u64) -> usize {
 impl<'a> Oracle<'a> {
     pub(super) fn new(setting: &Setting, skipped: &'a [&'a str]) -> Self {
         let (command, members) = (Command::NoOp, setting.config.founders());
-        let log = vec![Decided { command, delivery: None, sessions: Vec::new(), epoch: Slot::NONE, members }];
+        let log = vec![Decided {
+            command,
+            deliveries: Vec::new(),
+            count: 0,
+            sessions: Vec::new(),
+            epoch: Slot::NONE,
+            members,
+        }];
         Self {
             skipped,
             log,
@@ -166,7 +183,7 @@ impl<'a> Oracle<'a> {
             });
         };
         let told = step.delivered().filter(|it| matches!(it, Delivery::Apply { .. } | Delivery::Evict(_)));
-        self.demand("prefixes", told.eq(between.iter().flat_map(|it| &it.delivery)), &|| {
+        self.demand("prefixes", told.eq(between.iter().flat_map(|it| &it.deliveries)), &|| {
             format!(
                 "server {server} applies other updates or evicts other sessions than the slots up to {to} say"
             )
@@ -175,11 +192,11 @@ impl<'a> Oracle<'a> {
         self.demand("at most once", restored.is_none() || truth.sessions.iter().all(knows), &|| {
             format!("server {server} has lost track of a session's latest update by slot {to}")
         })?;
-        if let Some(Delivery::Apply { slot, session, sequence, .. }) = truth.delivery {
+        if let Some(&Delivery::Apply { slot, session, sequence, .. }) = truth.deliveries.last() {
             self.demand(
                 "at most once",
                 slot_of(replica.sessions(), session, sequence) == Some(slot),
-                &|| format!("server {server} does not know that a session's latest update is in slot {slot}"),
+                &|| format!("server {server} does not know that a session's latest update has number {slot}"),
             )?;
         }
         let is_needed = || truth.members.members().any(|it| it == server) || index(truth.epoch.0) == to;
@@ -241,13 +258,11 @@ impl<'a> Oracle<'a> {
                     applied
                 }
                 Delivery::Answer {
-                    request: request @ RequestId::Update { .. },
+                    request: RequestId::Update { session, sequence },
                     outcome: Outcome::Applied,
                 } => {
-                    let slot = self
-                        .log
-                        .iter()
-                        .rposition(|it| it.delivery.is_some() && it.command.request() == Some(request));
+                    let applies = |delivery: &Delivery<Value>| matches!(*delivery, Delivery::Apply { session: of, sequence: at, .. } if (of, at) == (session, sequence));
+                    let slot = self.log.iter().rposition(|it| it.deliveries.iter().any(applies));
                     self.demand("acknowledged survives", slot.is_some(), &|| {
                         format!("server {server} acknowledges an update that no slot has applied")
                     })?;

@@ -243,7 +243,7 @@ impl Cue {
 /// The request that an input proposes.
 fn proposed(input: &Input<Value>) -> Option<RequestId> {
     match input {
-        Input::Receive { message: Message::Propose { command, .. }, .. } => command.request(),
+        Input::Receive { message: Message::Propose { command, .. }, .. } => command.requests().next(),
         _ => None,
     }
 }
@@ -265,7 +265,9 @@ impl Player {
         let (mut inputs, mut origins) = (Vec::new(), Vec::new());
         for (at, input) in cue.event.inputs().iter().enumerate() {
             let found = self.input(cue.server, input, cue.origins.get(at).copied().flatten(), long);
-            match found.filter(|(input, _)| inputs.last().is_none_or(|last| continues(last, input))) {
+            match found.filter(|(input, _)| {
+                inputs.last().is_none_or(|last| !matches!(last, Input::Read(_)) || continues(last, input))
+            }) {
                 Some((input, origin)) => (inputs.push(input), origins.push(origin)).0,
                 None if self.matching == Matching::Exact => return Ok(false),
                 None => {}
@@ -398,7 +400,7 @@ impl Player {
         let ([wanted], sender) = (<&[_; 1]>::try_from(&commands[..]).ok()?, long.cluster.replica(from));
         let is_meant = |slot: Slot, command: &Command<Value>| match self.matching {
             Matching::Exact => (slot, command) == (*first, wanted),
-            _ => command.request() == wanted.request(),
+            _ => command.requests().eq(wanted.requests()),
         };
         let chosen = sender
             .history()

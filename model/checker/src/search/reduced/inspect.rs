@@ -101,13 +101,10 @@ impl Inspector {
     }
 
     fn batches(&mut self, rows: &Rows<'_>, set: &StateSet, mut nodes: [NodeRef; SERVERS_MAX]) {
-        let messages: Vec<_> = set.messages.indices().map(|index| rows.messages[index]).collect();
         let mut all = rows
             .servers()
             .flat_map(|(at, _)| rows.sets[set.servers[at]].nodes.iter().map(move |&it| (at, it)));
-        if let Some((at, node)) =
-            all.find(|&(_, node)| rows.system.unequal_batch_at(node, &messages).is_some())
-        {
+        if let Some((at, node)) = all.find(|&(_, node)| rows.system.unequal_batch_at(node).is_some()) {
             nodes[at] = node;
             self.violations.push(Violation { properties: bit(BATCHES), nodes, action: None });
         }

@@ -116,7 +116,8 @@ impl Shortener<'_> {
     fn violates(&self, reason: Reason, new: StateId, states: &[StateId], at: usize) -> bool {
         let Reason::Unsafe(property) = reason else { return false };
         let facts = |state: StateId| self.servers.standing(state).facts;
-        let replaces = |(slot, value): &(Slot, Choice)| self.chosen.get(slot).is_some_and(|old| old != value);
+        let replaces =
+            |(slot, value): &(Slot, Choice)| self.chosen.get(slot).is_some_and(|old| !old.agrees(*value));
         let mut others = states.iter().enumerate().filter(|&(other, _)| other != at);
         (property == AGREEMENT && facts(new).committed.iter().any(replaces))
             || others.any(|(_, &other)| {

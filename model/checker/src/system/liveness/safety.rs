@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use litemap::LiteMap;
 use spec::Slot;
 
 use super::Liveness;
@@ -51,8 +50,9 @@ pub(super) fn violated(
     other: FactsRef,
     is_asked: impl Fn(&str) -> bool,
 ) -> Option<&'static str> {
-    let differs =
-        |(slot, value): &(Slot, Choice)| other.committed.iter().any(|(at, held)| at == slot && held != value);
+    let differs = |(slot, value): &(Slot, Choice)| {
+        other.committed.iter().any(|(at, held)| at == slot && !held.agrees(*value))
+    };
     let verdicts = [
         (AGREEMENT, one.committed.iter().any(differs)),
         ("prefixes", !prefixes(&[one, other])),
@@ -70,14 +70,12 @@ pub(super) fn violated(
 pub(super) struct Settled {
     /// Slots up to here are in a snapshot, which retains only their updates.
     base: Slot,
-    values: LiteMap<Slot, Choice>,
+    values: Vec<(Slot, Choice)>,
 }
 
 impl Settled {
     pub(super) fn of(node: &Node) -> Self {
-        let mut values = LiteMap::new();
-        node.facts.committed.iter().for_each(|&(slot, value)| _ = values.insert(slot, value));
-        Self { base: node.replica.history().base(), values }
+        Self { base: node.replica.history().base(), values: node.facts.committed.clone() }
     }
 
     /// The first of these slots whose chosen value is missing.
@@ -87,15 +85,16 @@ impl Settled {
 
     fn keeps(&self, scope: &Scope, slot: Slot, value: Choice) -> bool {
         if slot > self.base {
-            return self.values.get(&slot) == Some(&value);
+            return self.values.contains(&(slot, value));
         }
-        let Choice::Update(update) = value else { return true };
         // A snapshot has an update once, however often it was decided, and not at all if its session was evicted.
         let evicted = scope.sessions_max.map_or(0, |most| match scope.limits.opens {
             true => scope.sessions(), // A request to open one may be decided any number of times.
             false => scope.sessions().saturating_sub(most.into()),
         });
-        scope.request(update).0.0 <= Slot(evicted)
-            || self.values.iter().any(|(&at, &held)| at <= slot && held == value)
+        value.updates().all(|update| {
+            scope.request(update).0.0 <= Slot(evicted)
+                || self.values.iter().any(|&(at, held)| at <= slot && held.holds(update))
+        })
     }
 }

@@ -234,6 +234,22 @@ pub const LIMITS: &[Probe] = &[
             Slot::NONE < epoch(step.was()) && epoch(step.was()) < epoch(step.is())
         },
     },
+    Probe {
+        name: "a bundle is applied",
+        witnessed: |step| {
+            let new = step.is().applied.get(step.was().applied.len()..).unwrap_or_default();
+            new.windows(2).any(|pair| pair[0].0 == pair[1].0)
+        },
+    },
+    Probe {
+        name: "an update follows a bundle",
+        witnessed: |step| {
+            let (was, is) = (&step.was().replica, &step.is().replica);
+            let is_update =
+                is.history().committed_command(is.applied()).is_some_and(|it| !it.updates().is_empty());
+            was.number() > was.applied() && is.applied() > was.applied() && is_update
+        },
+    },
 ];
 
 fn leading(node: &Node) -> Option<&Leading<Value>> {

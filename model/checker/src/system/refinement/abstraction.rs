@@ -204,8 +204,12 @@ impl Scan<'_> {
         self.counts();
         self.marks();
         for event in &self.step.local.events {
-            if let Event::Acknowledged(value, slot) = event {
-                self.now(Act::Acknowledge { slot: *slot, value: Choice::Update(*value) });
+            let &Event::Acknowledged(update, slot) = event else { continue };
+            // To the machine a bundle is one value. A snapshot no longer tells which bundle held an update.
+            match is.replica.history().committed_command(slot).map(Choice::from) {
+                Some(value) if value.holds(update) => self.now(Act::Acknowledge { slot, value }),
+                None if is.replica.number() > is.replica.applied() => {}
+                _ => self.now(Act::Acknowledge { slot, value: Choice::Update(update) }),
             }
         }
         if let (Some(slot), Some(view)) = (is.readable, view_of(is)) {

@@ -82,7 +82,8 @@ pub(super) const NO_VALUE: u64 = u64::MAX;
 pub(super) fn value(choice: Choice) -> u64 {
     match choice {
         Choice::NoOp => 0,
-        Choice::Update(update) => 1 + u64::from(update),
+        Choice::Update(update) | Choice::Part(update) => 1 + u64::from(update),
+        Choice::Bundle(first, last) => (1 + u64::from(first)) << 16 | u64::from(last),
         Choice::Open(nonce) => 1 << 32 | nonce,
         Choice::Change(number, replaces) => replaces.0 << EPOCH_AT | CHANGE | u64::from(number),
     }

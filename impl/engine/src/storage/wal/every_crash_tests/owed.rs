@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use spec::{Command, Slot, Span, View};
+use spec::{Entry, Slot, Span, View};
 
 use super::machine::update;
 use super::server::Started;
+use crate::payload::Payload;
 
 #[derive(Clone, Default, Hash)]
 pub(super) struct Owed {
@@ -67,9 +68,7 @@ impl Owed {
             for &(slot, number) in
                 owed.votes.iter().filter(|(_, number)| usize::from(*number) > applied.len())
             {
-                let command = durable.history.entry(slot).map(|entry| &entry.command);
-                let is_there =
-                    matches!(command, Some(Command::Update(voted)) if voted.value == update(number));
+                let is_there = durable.history.entry(slot).is_some_and(|entry| holds(entry, number));
                 if !is_there && slot > durable.lacks {
                     return Err(format!(
                         "the acknowledged update {number} of group {group}, in slot {slot}, is lost"
@@ -85,6 +84,10 @@ impl Owed {
         }
         if *boots > self.boots { Ok(()) } else { Err(format!("two starts have the number {boots}")) }
     }
+}
+
+pub(super) fn holds(entry: &Entry<Payload>, number: u8) -> bool {
+    entry.command.updates().iter().any(|it| it.value == update(number))
 }
 
 fn check_order(group: u16, numbers: &[u8]) -> Result<(), String> {

@@ -2,11 +2,12 @@
 
 use std::rc::Rc;
 
+use spec::Slot;
 use tokio::sync::oneshot;
 
 use super::machine::update;
 use super::network::World;
-use super::owed::Owed;
+use super::owed::{Owed, holds};
 use super::server::{STEPS_MAX, Started, identity, start};
 use crate::clock::millis;
 use crate::storage::wal::faults::{self, Call};
@@ -118,8 +119,12 @@ impl Run {
     fn update(&mut self, group: u16, number: u8, is_owed: bool) {
         let ((done, mut answer), client_at) = (oneshot::channel(), self.servers.len() / 2);
         self.servers[client_at].server.propose(group, update(number), done);
-        let (slot, _) = self.until("an update is answered", |_| answer.try_recv().ok()).unwrap();
+        self.until("an update is answered", |_| answer.try_recv().ok()).unwrap();
         if is_owed {
+            // The answer does not tell the slot, because an update may share one with a report of the audit.
+            let history = self.servers[client_at].server.replica(group).unwrap().history();
+            let held = history.above(Slot::NONE).find(|(_, entry)| holds(entry, number));
+            let slot = held.map_or(history.base(), |(slot, _)| slot);
             self.recording.owed.note_update(&self.servers[0], group, slot, number);
         }
     }
@@ -152,7 +157,9 @@ impl Run {
             Probe::SegmentReused => calls.any(|call| matches!(call, Call::Cut(..))),
             Probe::SegmentRemoved => calls.any(|call| removes(call, ".log")),
             Probe::SnapshotTrimmed => calls.any(|call| removes(call, ".snapshot")),
-            Probe::SnapshotFailed => calls.any(|call| removes(call, "0.unfinished")),
+            Probe::SnapshotFailed => {
+                calls.any(|call| removes(call, "0.unfinished") || removes(call, "1.unfinished"))
+            }
             Probe::SnapshotFetched => self.has_fetched,
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::io;
 
-use spec::{Command, Record, Slot, View};
+use spec::{Record, Slot};
 
 use super::scenario::Scenario;
 use crate::payload::Payload;
@@ -100,10 +100,6 @@ impl Storage for SteppedLog {
 
     fn note_lineage(&mut self, lineage: u64) -> Result<(), StorageError> {
         self.log.note_lineage(lineage)
-    }
-
-    fn append_votes(&mut self, group: u16, view: View, votes: &[(Slot, Command<Payload>)]) {
-        self.log.append_votes(group, view, votes);
     }
 
     fn append(&mut self, group: u16, record: &Record<Payload>) {

@@ -17,6 +17,8 @@ use crate::sim::hardware::machine::SimServer;
 const OPERATIONS_MAX: usize = 4;
 /// Percentage of steps that start an operation.
 const BEGINS_PERCENT: u64 = 3;
+/// Percentage of updates that another update follows in the same step, so that the two share a bundle.
+const BUNDLES_PERCENT: u64 = 40;
 
 pub(crate) struct Program<T> {
     caller: Caller,
@@ -28,6 +30,8 @@ pub(crate) struct Program<T> {
     has_fetched: bool,
     /// Whether its server has room for fewer operations than it may have in flight.
     may_fill_queue: bool,
+    /// Whether the next operation is an update that follows at once.
+    goes_on: bool,
 }
 
 /// What the program asks, and where it awaits the answer.
@@ -52,6 +56,7 @@ impl<T> Program<T> {
             begins_percent: BEGINS_PERCENT,
             has_fetched: false,
             may_fill_queue: false,
+            goes_on: false,
         }
     }
 
@@ -79,19 +84,21 @@ impl<T> Program<T> {
         self.has_fetched |= server.waits_for_fetched(GROUP);
         self.may_fill_queue =
             server.replica(GROUP).is_some_and(|it| it.config().waiting_max < OPERATIONS_MAX);
-        match self.draw(application) {
-            Some(Operation::Update(update, done)) => server.propose(GROUP, update, done),
-            Some(Operation::Read(query, done)) => server.query(GROUP, query, done),
-            None => {}
+        while let Some(operation) = self.draw(application) {
+            match operation {
+                Operation::Update(update, done) => server.propose(GROUP, update, done),
+                Operation::Read(query, done) => server.query(GROUP, query, done),
+            }
         }
     }
 
-    /// The operation that it begins in this step, if any.
+    /// The next operation that it begins in this step, if any.
     pub(crate) fn draw(&mut self, application: &mut impl Application<Ticket = T>) -> Option<Operation> {
-        if self.operations.len() >= OPERATIONS_MAX || !self.rng.percent(self.begins_percent) {
+        let goes_on = std::mem::take(&mut self.goes_on);
+        if self.operations.len() >= OPERATIONS_MAX || !(goes_on || self.rng.percent(self.begins_percent)) {
             return None;
         }
-        if self.rng.percent(50) {
+        if !goes_on && self.rng.percent(50) {
             let (query, ticket) = application.query(self.caller, &mut self.rng)?;
             let (done, answer) = oneshot::channel();
             self.operations.push((ticket, Awaited::Read { answer, may_be_refused: self.may_fill_queue }));
@@ -100,6 +107,7 @@ impl<T> Program<T> {
         let (update, ticket) = application.update(self.caller, &mut self.rng, None)?;
         let (done, answer) = oneshot::channel();
         self.operations.push((ticket, Awaited::Update(answer)));
+        self.goes_on = self.rng.percent(BUNDLES_PERCENT);
         Some(Operation::Update(update.into(), done))
     }
 
