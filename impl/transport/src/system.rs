@@ -31,7 +31,7 @@ pub fn boot_time() -> Duration {
 }
 
 /// The MTU of macOS' loopback interface is 16 KiB, with the headers of IPv6 and UDP. Linux has four times that.
-pub(crate) const LOOPBACK_BYTES: usize = if cfg!(target_os = "linux") { 16 << 10 } else { (16 << 10) - 48 };
+pub(crate) const LOOPBACK_BYTES: usize = if cfg!(target_os = "linux") { 65_000 } else { (16 << 10) - 48 };
 
 /// Linux reports twice the buffer that it has granted, for its own bookkeeping.
 pub(crate) const BUFFER_REPORTED_TIMES: usize = if cfg!(target_os = "linux") { 2 } else { 1 };

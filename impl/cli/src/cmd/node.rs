@@ -39,7 +39,7 @@ A configuration file:
   window_bytes = 327680
   waiting = 16384             # requests that may wait at one server
   sessions = 16384            # client sessions that are kept; the same at every server
-  datagram_bytes = 1200       # 16384 if all servers are on loopback addresses
+  datagram_bytes = 1200       # 65000 if all servers are on loopback addresses
   udp_offload = true          # false if a driver loses bursts of datagrams
   snapshot_slots = 100000     # a snapshot is taken after this many slots,
   snapshot_bytes = 67108864   # or this many bytes of updates
