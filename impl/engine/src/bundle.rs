@@ -1,6 +1,6 @@
 //! The bundle of a server's own callers: their updates as one value, in one session, with one result.
 //!
-//! The value is [`HEAD`], the updates, the offset at which each ends, [`TAIL`], and the number of updates. The handlers read that number,
+//! The value is `HEAD`, the updates, the offset at which each ends, `TAIL`, and the number of updates. The handlers read that number,
 //! and a trace keeps only eight bytes from each end of a value. The result has the result of each update, unless a database has lost that one.
 
 const HEAD: [u8; 8] = *b"\xffbundle\x8d";

@@ -57,7 +57,7 @@ pub enum Entry<'a> {
     /// An input: the oldest pending message from this server to itself.
     Own { time: Time },
     /// A further read of a batch. These entries stand before that of the first read. Up to format 13 there are also further inputs of a
-    /// [series](series), each with its command if it has one. Up to format 9 they stand after the first input.
+    /// series, each with its command if it has one. Up to format 9 they stand after the first input.
     Next(Option<Cow<'a, Command<Payload>>>),
     /// The local time and the wall-clock time in nanoseconds, read back to back.
     Clock { now: LocalTime, wall: i64 },
