@@ -140,7 +140,7 @@ impl<R: Rules> Server<R> {
                 // Only the recovery of a lost log begins a later incarnation.
                 from.map(|(from, _)| Input::Receive { from, incarnation: 0, message })
             }
-            Datagram::Submit(_, Command::Change(_)) | Datagram::Reply(..) => None,
+            Datagram::Submit(_, Command::Change(_) | Command::Bundle(_)) | Datagram::Reply(..) => None,
             Datagram::Submit(_, Command::Update(update)) if update.value.size_bytes() > PUT_BYTES_MAX => None,
             Datagram::Submit(tag, command) => {
                 self.writers.extend(command.request().map(|request| (request, (source, tag))));
