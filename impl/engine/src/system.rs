@@ -43,6 +43,25 @@ pub(crate) fn reserve(_: &File, _: u64, _: u64) -> bool {
     false
 }
 
+/// Whether `path` names this file. It asks for no times: Linux would then store a fine-grained time with the file's next write, which
+/// makes a short sync half as long again.
+#[cfg(all(target_os = "linux", not(leasehold_portable)))]
+pub(crate) fn names(path: &Path, file: &File) -> io::Result<bool> {
+    use rustix::fs::{AtFlags, CWD, Statx, StatxFlags, statx};
+
+    let identity = |found: Statx| (found.stx_dev_major, found.stx_dev_minor, found.stx_ino);
+    let named = statx(CWD, path, AtFlags::empty(), StatxFlags::INO)?;
+    Ok(identity(named) == identity(statx(file, c"", AtFlags::EMPTY_PATH, StatxFlags::INO)?))
+}
+
+#[cfg(any(not(target_os = "linux"), leasehold_portable))]
+pub(crate) fn names(path: &Path, file: &File) -> io::Result<bool> {
+    use std::os::unix::fs::MetadataExt;
+
+    let (named, open) = (path.metadata()?, file.metadata()?);
+    Ok((named.dev(), named.ino()) == (open.dev(), open.ino()))
+}
+
 /// The bytes that this user may still write to a file system, and its size.
 #[cfg(target_os = "linux")]
 pub(crate) fn disk_bytes(dir: &Path) -> Option<(u64, u64)> {

@@ -2,7 +2,7 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
-use std::os::unix::fs::{FileExt, MetadataExt};
+use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
 use super::direct;
@@ -74,8 +74,8 @@ impl DataFile {
 
     /// Whether its path now names another file, or none.
     pub(super) fn is_gone(&self) -> bool {
-        match fs::metadata(&self.path).and_then(|named| Ok((named, self.file.metadata()?))) {
-            Ok((named, open)) => (named.dev(), named.ino()) != (open.dev(), open.ino()),
+        match system::names(&self.path, &self.file) {
+            Ok(is_named) => !is_named,
             Err(error) => matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory),
         }
     }
