@@ -405,12 +405,6 @@ impl<B: AsRef<[u8]>> Step<B> {
     }
 }
 
-impl<B: AsRef<[u8]>> Guard<B> {
-    pub(super) fn to_owned(&self) -> Guard {
-        Guard { key: self.key.as_ref().into(), condition: self.condition.to_owned() }
-    }
-}
-
 impl<B: AsRef<[u8]>> Condition<B> {
     fn to_owned(&self) -> Condition {
         match self {

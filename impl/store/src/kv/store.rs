@@ -337,13 +337,28 @@ impl Store {
     }
 
     /// Runs a transaction and rolls it back. The only lasting effect is that of `note_transaction`.
-    pub(super) fn try_out(
+    pub(super) fn try_out<B: AsRef<[u8]>>(
         &mut self,
         slot: Slot,
-        guards: &[Guard],
-        steps: &[Step],
+        guards: &[Guard<B>],
+        steps: &[Step<B>],
         dialect: Dialect,
     ) -> Result<Reply, OverQuota> {
+        // Plain puts, as in a pipeline, succeed whatever their keys hold.
+        let is_plain = |step: &Step<B>| {
+            matches!(
+                (&step.condition, &step.action),
+                (Condition::Always, Action::Put { lifetime: Lifetime::Endless, .. })
+            )
+        };
+        if guards.is_empty()
+            && steps.len() <= STEPS_MAX
+            && steps.iter().all(is_plain)
+            && self.has_room_for(steps)
+        {
+            self.note_transaction(slot);
+            return Ok(Reply::Outcomes(vec![Outcome::Done; steps.len()]));
+        }
         let (undo, before) = (self.undo(written(steps)), self.records.bytes());
         let reply = self.transaction(slot, guards, steps, dialect);
         let checked = self.check_quota(before);
@@ -364,19 +379,19 @@ impl Store {
     }
 
     /// The steps that do in the native dialect what these do in another, so that their commit need not know it.
-    pub(super) fn translate(&mut self, slot: Slot, steps: &[Step], dialect: Dialect) -> Vec<Step> {
-        let mut native = steps.to_vec();
-        if dialect.matters(steps) && steps.len() <= STEPS_MAX {
-            let undo = self.undo(written(steps));
-            native.retain(|step| {
-                let is_kept = self.skipped(slot, step, dialect).is_none();
-                if is_kept && !step.only_reads() {
-                    self.carry_out(slot, step);
-                }
-                is_kept
-            });
-            self.roll_back(undo);
+    pub(super) fn translate(&mut self, slot: Slot, steps: Vec<Step>, dialect: Dialect) -> Vec<Step> {
+        if !dialect.matters(&steps) || steps.len() > STEPS_MAX {
+            return steps;
         }
+        let (undo, mut native) = (self.undo(written(&steps)), steps.clone());
+        native.retain(|step| {
+            let is_kept = self.skipped(slot, step, dialect).is_none();
+            if is_kept && !step.only_reads() {
+                self.carry_out(slot, step);
+            }
+            is_kept
+        });
+        self.roll_back(undo);
         native
     }
 

@@ -9,7 +9,7 @@ use super::Reply;
 use super::dialect::Dialect;
 use super::quota::OverQuota;
 use super::record::Record;
-use super::request::{Action, Condition, Guard, Lifetime, Prepare, Step};
+use super::request::{Action, Condition, Lifetime, Prepare, Step};
 use super::sharing::Portion;
 use super::store::Store;
 
@@ -28,24 +28,27 @@ impl Store {
         if asked.moves.iter().any(|(_, way)| self.sharing.retired.closed.contains(&way.to)) {
             return Ok(Reply::Elsewhere { shards: self.sharing.shard.initial_groups() });
         }
-        let (guards, mut steps) =
-            (owned(&asked.guards), asked.steps.iter().map(Step::to_owned).collect::<Vec<_>>());
+        let mut steps: Vec<Step> = asked.steps.iter().map(Step::to_owned).collect();
         for step in steps.iter_mut().filter(|step| self.is_foreign(slot, &step.condition)) {
             // No key meets this, also if the store reaches that revision before the commit.
             step.condition = Condition::UnchangedSince(Slot::NONE);
         }
         let mut keys = BTreeMap::<Partition, BTreeSet<Vec<u8>>>::new();
-        for key in guards.iter().map(|guard| &guard.key).chain(steps.iter().map(|step| &step.key)) {
-            if self.records.get(key).is_some_and(|record| self.is_expired(record)) {
+        let guarded = asked.guards.iter().map(|guard| guard.key.as_ref());
+        for key in guarded.chain(asked.steps.iter().map(|step| step.key.as_ref())) {
+            if !self.lifetimes.is_empty()
+                && self.records.get(key).is_some_and(|record| self.is_expired(record))
+            {
                 self.expire(key); // The lock would bring it back.
             }
-            keys.entry(self.sharing.partition(key)).or_default().insert(key.clone());
+            keys.entry(self.sharing.partition(key)).or_default().insert(key.to_vec());
         }
+        let brings_lifetimes = !asked.moves.is_empty() && steps.iter().any(|step| lifetime(step).is_some());
         let part = Part {
             keys,
             moves: asked.moves.iter().copied().collect(),
             freezes: asked.freezes,
-            work: vec![Portion { slot, steps: self.translate(slot, &steps, dialect), above: asked.above }],
+            work: vec![Portion { slot, steps: self.translate(slot, steps, dialect), above: asked.above }],
             others: asked.others.iter().copied().collect(),
         };
         let shard = &mut self.sharing.shard;
@@ -59,11 +62,11 @@ impl Store {
             Err(Denial::Elsewhere) => return Ok(Reply::Elsewhere { shards: shard.initial_groups() }),
             Err(Denial::Over) => return Ok(Reply::Decided(Some(false))),
         };
-        if !asked.moves.is_empty() && self.is_strict() && steps.iter().any(|step| lifetime(step).is_some()) {
+        if brings_lifetimes && self.is_strict() {
             self.stopwatch.note_slot(slot);
         }
         let tried = match asked.moves.is_empty() {
-            true => self.try_out(slot, &guards, &steps, dialect),
+            true => self.try_out(slot, &asked.guards, &asked.steps, dialect),
             // Incoming keys do not belong to this group yet. They bring their share of the quota with them.
             false => Ok(Reply::Outcomes(Vec::new())),
         };
@@ -170,8 +173,4 @@ fn lifetime(step: &Step) -> Option<Lifetime> {
         Action::Put { lifetime: lifetime @ Lifetime::Millis(_), .. } => Some(lifetime),
         _ => None,
     }
-}
-
-fn owned<B: AsRef<[u8]>>(guards: &[Guard<B>]) -> Vec<Guard> {
-    guards.iter().map(Guard::to_owned).collect()
 }

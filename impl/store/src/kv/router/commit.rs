@@ -19,11 +19,11 @@ pub struct Prepared {
     pub(super) revision: Slot,
 }
 
-/// One group's guards and steps, with their indices in the whole transaction.
+/// The indices of one group's guards and steps in the whole transaction.
 #[derive(Default)]
 struct Share {
-    guards: Vec<(usize, Guard)>,
-    steps: Vec<(usize, Step)>,
+    guards: Vec<usize>,
+    steps: Vec<usize>,
 }
 
 impl<G: Groups> Router<G> {
@@ -35,24 +35,24 @@ impl<G: Groups> Router<G> {
     ) -> Result<(GroupId, Slot, Reply), Error> {
         let mut shares = BTreeMap::<GroupId, Share>::new();
         for (place, guard) in guards.iter().enumerate() {
-            shares.entry(self.group_of(&guard.key)).or_default().guards.push((place, guard.clone()));
+            shares.entry(self.group_of(&guard.key)).or_default().guards.push(place);
         }
         for (place, step) in steps.iter().enumerate() {
-            shares.entry(self.group_of(&step.key)).or_default().steps.push((place, step.clone()));
+            shares.entry(self.group_of(&step.key)).or_default().steps.push(place);
         }
         if let Some(&group) = shares.keys().find(|&&group| !self.admits(group)) {
             return Ok((group, Slot::NONE, MOVED));
         }
         let parts = shares.iter().map(|(&group, share)| {
-            let guards = share.guards.iter().map(|(_, guard)| guard.clone()).collect();
-            let steps = share.steps.iter().map(|(_, step)| step.clone()).collect();
+            let guards = share.guards.iter().map(|&place| guards[place].clone()).collect();
+            let steps = share.steps.iter().map(|&place| steps[place].clone()).collect();
             (group, Prepare { guards, steps, ..Prepare::default() })
         });
         let prepared = match self.prepare(parts.collect()).await? {
             Ok(prepared) => prepared,
             Err((group, Reply::Unmet(index))) => {
                 let place = usize::try_from(index).ok().and_then(|index| shares[&group].guards.get(index));
-                let place = place.map_or(0, |(place, _)| u32::try_from(*place).unwrap_or(u32::MAX));
+                let place = place.map_or(0, |&place| u32::try_from(place).unwrap_or(u32::MAX));
                 return Ok((group, Slot::NONE, Reply::Unmet(place)));
             }
             Err((group, reply)) => return Ok((group, Slot::NONE, reply)),
@@ -66,8 +66,8 @@ impl<G: Groups> Router<G> {
         self.finish(&prepared, true).await;
         let mut outcomes = vec![Outcome::Unmet; steps.len()];
         for (group, of_group) in prepared.outcomes {
-            for ((place, _), outcome) in shares[&group].steps.iter().zip(of_group) {
-                outcomes[*place] = outcome;
+            for (&place, outcome) in shares[&group].steps.iter().zip(of_group) {
+                outcomes[place] = outcome;
             }
         }
         // Revisions are per group, so a common one might be higher than a key's real revision.

@@ -70,6 +70,11 @@ impl Store {
         })
     }
 
+    /// Whether the quota admits these steps, whatever their keys hold.
+    pub(super) fn has_room_for<B: AsRef<[u8]>>(&self, steps: &[Step<B>]) -> bool {
+        self.share.is_none_or(|share| self.bytes() + growth_of_steps(steps) <= share)
+    }
+
     /// Refuses a change that has grown the records from `before` bytes, and leaves the store beyond its quota. A new lifetime for a
     /// key is never the reason, because that is a way to make room.
     pub(in crate::kv) fn check_quota(&self, before: u64) -> Result<(), OverQuota> {
@@ -81,18 +86,11 @@ impl Store {
 /// An upper bound on the bytes that a change adds. Zero for the parts of a cross-group transaction, which is checked when it is
 /// prepared and must not be refused later.
 fn growth_max<B: AsRef<[u8]>>(change: &Change<B>) -> u64 {
-    let pair =
-        |key: &B, value: usize| (2 * key.as_ref().len() + value) as u64 + RECORD_OVERHEAD + EXPIRY_OVERHEAD;
-    let of_step = |step: &Step<B>| match &step.action {
-        Action::Get | Action::Look | Action::Watch | Action::Delete => 0,
-        Action::Put { value, .. } | Action::Append(value) => pair(&step.key, value.as_ref().len()),
-        Action::Add(_) | Action::Live(_) => pair(&step.key, NUMBER_BYTES_MAX),
-    };
     match change {
         Change::Put { key, value } | Change::PutIfAbsent { key, value } | Change::Swap { key, value, .. } => {
-            pair(key, value.as_ref().len())
+            growth_of_pair(key, value.as_ref().len())
         }
-        Change::Transaction { steps, .. } => steps.iter().map(of_step).sum(),
+        Change::Transaction { steps, .. } => growth_of_steps(steps),
         Change::Delete { .. }
         | Change::DeleteIfEqual { .. }
         | Change::Tick(_)
@@ -103,4 +101,17 @@ fn growth_max<B: AsRef<[u8]>>(change: &Change<B>) -> u64 {
         | Change::Close(_)
         | Change::Remove { .. } => 0,
     }
+}
+
+fn growth_of_steps<B: AsRef<[u8]>>(steps: &[Step<B>]) -> u64 {
+    let of_step = |step: &Step<B>| match &step.action {
+        Action::Get | Action::Look | Action::Watch | Action::Delete => 0,
+        Action::Put { value, .. } | Action::Append(value) => growth_of_pair(&step.key, value.as_ref().len()),
+        Action::Add(_) | Action::Live(_) => growth_of_pair(&step.key, NUMBER_BYTES_MAX),
+    };
+    steps.iter().map(of_step).sum()
+}
+
+fn growth_of_pair(key: &impl AsRef<[u8]>, value_bytes: usize) -> u64 {
+    (2 * key.as_ref().len() + value_bytes) as u64 + RECORD_OVERHEAD + EXPIRY_OVERHEAD
 }

@@ -175,6 +175,30 @@ fn a_prepared_transaction_commits_with_the_outcomes_that_it_told() {
     );
 }
 
+/// A guard that always holds makes the store run the steps, and roll them back.
+#[test]
+fn plain_puts_are_prepared_as_if_they_had_been_tried_out() {
+    let lifetimes =
+        [("over", Lifetime::Millis(0)), ("soon", Lifetime::Millis(50)), ("old", Lifetime::Endless)];
+    let puts = ["over", "soon", "old", "new", "old"].map(|key| set(key, "a longer value", Lifetime::Endless));
+    let mut is_prepared = Vec::new();
+    for quota in (300..1500).step_by(10) {
+        let mut store = with_quota(u64::MAX);
+        run(&mut store, 2, &lifetimes.map(|(key, lifetime)| set(key, "7", lifetime)));
+        store.apply(Slot(3), &Control::Set(quota).encode());
+        let [plain, tried] =
+            [vec![], vec![Guard { key: "old".into(), condition: Condition::Always }]].map(|guards| {
+                let mut store = store.clone();
+                let prepare = Change::Prepare(Prepare { guards, steps: puts.to_vec(), ..Prepare::default() });
+                (apply(&mut store, 4, &prepare), store)
+            });
+        assert_eq!(plain, tried, "with a quota of {quota}");
+        is_prepared.push(matches!(plain.0, Reply::Prepared { .. }));
+    }
+    is_prepared.dedup();
+    assert_eq!(is_prepared, [false, true]);
+}
+
 #[test]
 fn a_page_passes_over_a_bounded_number_of_keys() {
     let mut store = with_quota(u64::MAX);
