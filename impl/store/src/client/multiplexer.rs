@@ -26,7 +26,7 @@ use crate::kv::router::Router;
 use crate::kv::{Question, Reply};
 
 /// Maximum operations in flight per group. Each update in flight needs a session, and servers keep a limited number.
-const SESSIONS_MAX: usize = 64;
+const SESSIONS_MAX: usize = 256;
 /// Interval between timeout checks for operations that wait for a session.
 const SWEEP_EVERY: Span = millis(10);
 /// Interval between membership requests to all servers while searching: the list may be full of servers that are gone.
