@@ -86,7 +86,7 @@ compare() {
 
 peers() {
     compare peers --rounds 5 --seconds 2 --warm-up 0.5 --work updates,reads,mostly-reads \
-        --only leasehold,leasehold-lease,leasehold-network,leasehold-map,leasehold-map-lease,openraft,floor,leasehold-map-single,leasehold-map-single-lease,openraft-single,floor-single,etcd,omnipaxos
+        --only leasehold,leasehold-lease,leasehold-network,leasehold-map,leasehold-map-lease,openraft,floor,leasehold-map-single,leasehold-map-single-lease,openraft-single,openraft-single-read-index,floor-single,etcd,omnipaxos
     cp "$raw/peers/updates.svg" docs/measurements
 }
 

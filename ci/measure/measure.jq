@@ -40,8 +40,9 @@ def peers:
           | {leasehold: "store", "leasehold-lease": "store, lease reads", "leasehold-keys": "store, encrypted", "leasehold-network": "store, encrypted, 1,200 B",
              floor: "floor", "floor-single": "floor, single calls"}[.name]
             // (.name | sub("leasehold-map"; "Leasehold") | sub("^(?<it>[^-]+)"; "\(.it) \($version)")
-                      | sub("-single"; ", single calls") | sub("-lease$"; ", lease reads"));
+                      | sub("-single"; ", single calls") | sub("-lease$"; ", lease reads") | sub("-read-index"; ", read index"));
       def on_leasehold: {openraft: "leasehold-map-lease", "openraft-single": "leasehold-map-single-lease",
+                         "openraft-single-read-index": "leasehold-map-single",
                          floor: "leasehold-map-lease", "floor-single": "leasehold-map-single-lease"}[.];
       def table($title; $systems; cell):
           [.results[] | select(.system == "leasehold")] as $works
@@ -51,7 +52,7 @@ def peers:
           select($systems != []) | table($title; $systems; . as $other | like($run; .system | ours) | over($other; .ops_per_s)), "";
       if .results[0].longest_pause_ms then table("pause, ms"; .systems; [.rounds[].longest_pause_ms] | spread(whole))
       else table("operations a second"; .systems; [.rounds[].ops_per_s] | spread(whole)), "",
-           ratios("the map on Leasehold, lease reads, over"; [.systems[] | select(.name | on_leasehold | IN($run.systems[].name))]; on_leasehold),
+           ratios("the map on Leasehold, with the same calls and reads, over"; [.systems[] | select(.name | on_leasehold | IN($run.systems[].name))]; on_leasehold),
            ratios("the store over"; [.systems[] | select(.name | test("^(leasehold|floor)") | not)]; "leasehold"),
            table("99th percentile, ms / processor time, µs"; .systems; "\(.p99_us.median / 1000 | decimals(1))/\(.processor_us.median | decimals(1))")
       end;

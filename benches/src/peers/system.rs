@@ -43,6 +43,8 @@ pub(super) enum System {
     Openraft,
     /// The same map on openraft, with one call for each operation
     OpenraftSingle,
+    /// Like `openraft-single`, with reads that a quorum confirms
+    OpenraftSingleReadIndex,
     /// The same map on a stand-in that only sends, syncs and applies, with the program's own group commit
     Floor,
     /// The same map on that stand-in, with one call for each operation
@@ -57,7 +59,7 @@ pub(super) enum System {
 
 impl System {
     /// All but the baselines.
-    pub(super) const ALL: [Self; 14] = [
+    pub(super) const ALL: [Self; 15] = [
         Self::Leasehold,
         Self::LeaseholdLease,
         Self::LeaseholdKeys,
@@ -68,6 +70,7 @@ impl System {
         Self::LeaseholdMapSingle,
         Self::LeaseholdMapSingleLease,
         Self::OpenraftSingle,
+        Self::OpenraftSingleReadIndex,
         Self::Floor,
         Self::FloorSingle,
         Self::Etcd,
@@ -87,6 +90,7 @@ impl System {
             Self::LeaseholdMapSingle => "map on leasehold, single calls",
             Self::Openraft => "map on openraft",
             Self::OpenraftSingle => "map on openraft, single calls",
+            Self::OpenraftSingleReadIndex => "map on openraft, single calls, read index",
             Self::Floor => "map on the floor",
             Self::FloorSingle => "map on the floor, single calls",
             Self::Omnipaxos => "omnipaxos",
@@ -115,6 +119,7 @@ impl System {
             Self::LeaseholdMapSingleLease => map("leasehold-lease", "single"),
             Self::Openraft => map("openraft", "grouped"),
             Self::OpenraftSingle => map("openraft", "single"),
+            Self::OpenraftSingleReadIndex => map("openraft-read-index", "single"),
             Self::Floor => map("floor", "grouped"),
             Self::FloorSingle => map("floor", "single"),
             Self::Etcd => Some(Other::Etcd),
@@ -122,11 +127,12 @@ impl System {
         }
     }
 
-    /// The same program with Leasehold as its library, if this system has another. No side of that comparison asks a quorum for a read.
+    /// The same program with Leasehold as its library, if this system has another. Both sides ask a quorum for a read, or neither does.
     pub(super) fn on_leasehold(self) -> Option<Self> {
         match self {
             Self::Openraft | Self::Floor => Some(Self::LeaseholdMapLease),
             Self::OpenraftSingle | Self::FloorSingle => Some(Self::LeaseholdMapSingleLease),
+            Self::OpenraftSingleReadIndex => Some(Self::LeaseholdMapSingle),
             _ => None,
         }
     }
@@ -169,7 +175,7 @@ impl System {
             Self::Etcd => {
                 "its own write-ahead log; fdatasync before every acknowledgement, one for all that came in"
             }
-            Self::Openraft | Self::OpenraftSingle => {
+            Self::Openraft | Self::OpenraftSingle | Self::OpenraftSingleReadIndex => {
                 "a plain log in a file that is filled with zeros and then reused; fdatasync before every acknowledgement, one for all that came in"
             }
             Self::Floor | Self::FloorSingle => {
@@ -222,6 +228,9 @@ impl System {
             Self::Openraft | Self::OpenraftSingle => {
                 "defaults: heartbeat 50 ms, election 150 to 300 ms; lease reads, checked by the caller; streamed appends; TCP, bincode"
             }
+            Self::OpenraftSingleReadIndex => {
+                "defaults: heartbeat 50 ms, election 150 to 300 ms; reads by ReadIndex; streamed appends; TCP, bincode"
+            }
             Self::Floor | Self::FloorSingle => {
                 "a fixed leader; no checksums, sessions or snapshots; reads check nothing; TCP"
             }
@@ -246,7 +255,7 @@ impl System {
             Self::Baseline | Self::BaselineNetwork => Ok("(the program of --baseline)".into()),
             Self::Floor | Self::FloorSingle => Ok("(no library)".into()),
             Self::Etcd => etcd_version(),
-            Self::Openraft | Self::OpenraftSingle => locked("openraft"),
+            Self::Openraft | Self::OpenraftSingle | Self::OpenraftSingleReadIndex => locked("openraft"),
             Self::Omnipaxos => Ok(format!(
                 "{}, omnipaxos_storage {}, {}",
                 locked("omnipaxos")?,

@@ -59,6 +59,7 @@ fn series(rows: &[&Row<'_>], drawn: Drawn) -> Vec<Series> {
             System::LeaseholdMapSingle
                 | System::LeaseholdMapSingleLease
                 | System::OpenraftSingle
+                | System::OpenraftSingleReadIndex
                 | System::FloorSingle
         );
         let mark =
@@ -85,7 +86,7 @@ fn colour(system: System) -> Colour {
         | System::LeaseholdMapSingle
         | System::LeaseholdMapLease
         | System::LeaseholdMapSingleLease => Colour::Pink,
-        System::Openraft | System::OpenraftSingle => Colour::Green,
+        System::Openraft | System::OpenraftSingle | System::OpenraftSingleReadIndex => Colour::Green,
         System::Omnipaxos => Colour::Violet,
         System::Floor | System::FloorSingle => Colour::Grey,
     }

@@ -1,12 +1,13 @@
-//! openraft's network: bincode frames over TCP. Each call has a connection of its own, and replication to a follower is one long
-//! call, whose appends do not wait for the answers to earlier ones. Frames that are ready together leave in one write.
+//! openraft's network: bincode frames over TCP. Replication to a follower is one long call, whose appends do not wait for the answers
+//! to earlier ones. Heartbeats, which also confirm reads, keep one connection open, and every other call has a connection of its own.
+//! Frames that are ready together leave in one write.
 
 use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::{Stream, StreamExt, TryStreamExt, future, stream};
+use futures_util::{SinkExt, Stream, StreamExt, TryStreamExt, future, stream};
 use openraft::BasicNode;
 use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
@@ -19,7 +20,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
-use tokio_util::codec::{FramedRead, FramedWrite, LengthDelimitedCodec};
+use tokio_util::codec::{Framed, FramedRead, FramedWrite, LengthDelimitedCodec};
 
 use super::state::Snapshot;
 use super::{Raft, Types};
@@ -38,13 +39,17 @@ enum Call {
 /// The servers' addresses, by id.
 pub(super) struct Peers(pub(super) Vec<SocketAddr>);
 
-pub(super) struct Peer(SocketAddr);
+pub(super) struct Peer {
+    address: SocketAddr,
+    /// The connection of the last heartbeat, if that succeeded.
+    kept: Option<Framed<TcpStream, LengthDelimitedCodec>>,
+}
 
 impl RaftNetworkFactory<Types> for Peers {
     type Network = Peer;
 
     async fn new_client(&mut self, target: u64, _: &BasicNode) -> Peer {
-        Peer(self.0[usize::try_from(target).expect("ids are indices")])
+        Peer { address: self.0[usize::try_from(target).expect("ids are indices")], kept: None }
     }
 }
 
@@ -69,11 +74,32 @@ fn receive_all<T: DeserializeOwned>(from: OwnedReadHalf) -> impl Stream<Item = i
 impl Peer {
     async fn call<R: DeserializeOwned>(&self, call: Call) -> Result<R, Unreachable<Types>> {
         let answer = async {
-            let (from, to) = TcpStream::connect(self.0).await?.into_split();
+            let (from, to) = TcpStream::connect(self.address).await?.into_split();
             send_all(to, stream::iter([call])).await?;
             receive_all(from).next().await.unwrap_or(Err(io::ErrorKind::UnexpectedEof.into()))
         };
         answer.await.map_err(|error| Unreachable::new(&error))
+    }
+
+    async fn heartbeat(
+        &mut self,
+        request: AppendEntriesRequest<Types>,
+    ) -> io::Result<StreamAppendResult<Types>> {
+        let mut frames = match self.kept.take() {
+            Some(frames) => frames,
+            None => {
+                let stream = TcpStream::connect(self.address).await?;
+                stream.set_nodelay(true)?;
+                Framed::new(stream, codec())
+            }
+        };
+        let call = bincode::serialize(&Call::Append(request)).map_err(io::Error::other)?;
+        frames.send(Bytes::from(call)).await?;
+        let frame = frames.next().await.ok_or(io::ErrorKind::UnexpectedEof)??;
+        let answer: StreamAppendResult<Types> = bincode::deserialize(&frame).map_err(io::Error::other)?;
+        // A refusal ends the follower's stream.
+        self.kept = answer.is_ok().then_some(frames);
+        Ok(answer)
     }
 }
 
@@ -91,7 +117,7 @@ impl RaftNetworkV2<Types> for Peer {
 
     fn stream_append<'s, S>(
         &'s mut self,
-        requests: S,
+        mut requests: S,
         _: RPCOption,
     ) -> BoxFuture<'s, Result<BoxStream<'s, Result<AppendResult<Types>, RPCError<Types>>>, RPCError<Types>>>
     where
@@ -99,7 +125,14 @@ impl RaftNetworkV2<Types> for Peer {
     {
         let unreachable = |error: io::Error| RPCError::from(Unreachable::new(&error));
         Box::pin(async move {
-            let (from, to) = TcpStream::connect(self.0).await.map_err(unreachable)?.into_split();
+            // openraft sends a heartbeat as a stream of one append.
+            if requests.size_hint() == (1, Some(1))
+                && let Some(request) = requests.next().await
+            {
+                let answer = self.heartbeat(request).await.map_err(unreachable)?;
+                return Ok(stream::iter([Ok(answer.map_err(Into::into))]).boxed());
+            }
+            let (from, to) = TcpStream::connect(self.address).await.map_err(unreachable)?.into_split();
             let sending = stream::once(send_all(to, requests.map(Call::Append)));
             let failure = sending.filter_map(|sent| future::ready(sent.err().map(Err)));
             let answers = stream::select(failure, receive_all::<StreamAppendResult<Types>>(from));
