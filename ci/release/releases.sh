@@ -4,7 +4,8 @@
 # ci/release/releases.sh examples: the last release's examples compile in a package of their own, after the changelog's steps.
 #
 # ci/release/releases.sh upgrade: a loaded cluster of the last release is upgraded one server at a time, with one group and with three, and no
-# acknowledged write may be lost. That release's Python example runs against the result. OLD=PROGRAM and NEW=PROGRAM name a `leasehold` to use.
+# acknowledged write may be lost. That release's Python example runs against the result. So is a cluster of the example `ledger`, which has
+# a database. OLD=PROGRAM and NEW=PROGRAM name a `leasehold` to use, with `examples/ledger` beside it.
 #
 # ci/release/releases.sh record [PART...]: records the commit that is checked out as a release, in tests/golden/COMMIT of impl, model and benches.
 # The parts are `commands`, `files` and `keys`. PROGRAMS=DIRECTORY has its `leasehold`, `model` and `benches`, if they are built.
@@ -48,17 +49,21 @@ examples() {
 
 upgrade() {
     local old=${OLD:-$directory/$LAST_RELEASE/target/debug/leasehold} new=${NEW:-} groups
-    if [[ -z ${OLD:-} && ! -x $old ]]; then
+    if [[ -z ${OLD:-} && ! -x ${old%/*}/examples/ledger ]]; then
         git cat-file -e "$LAST_RELEASE" || fail "commit $LAST_RELEASE is not in this clone: git fetch --unshallow"
         git archive --prefix "$LAST_RELEASE/" "$LAST_RELEASE" | tar --extract --directory "$directory"
-        (cd "$directory/$LAST_RELEASE" && cargo build --quiet --locked --package leasehold --target-dir target)
+        (cd "$directory/$LAST_RELEASE" && cargo build --quiet --locked --package leasehold --bins --example ledger --target-dir target)
     fi
     need_redis_py
-    [[ -n $new ]] || new=$(built leasehold)
+    if [[ -z $new ]]; then
+        new=$(built leasehold)
+        cargo build "${OPTIMISED[@]}" --quiet --locked --package leasehold --example ledger
+    fi
     git show "$LAST_RELEASE:impl/examples/lock.py" >"$directory/lock.py"
     for groups in 1 3; do
         ci/release/releases/upgrade.py "$old" "$new" "$groups" "$directory/lock.py"
     done
+    ci/release/releases/upgrade_database.py "$old" "${old%/*}/examples/ledger" "${new%/*}/examples/ledger"
     if [[ $EUID -eq 0 ]]; then LEASEHOLD=$new ci/cluster/wide.sh upgrade "$old"; else echo "not on a slow link: that needs root"; fi
 }
 
