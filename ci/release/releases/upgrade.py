@@ -95,7 +95,7 @@ class Watch:
         return [json.loads(line) for line in self.path.read_text().split("\n")[:-1]]
 
     def check(self, acknowledged: list[str]) -> None:
-        wait_for("a watch reports every write", lambda: {change["key"] for change in self.changes()}.issuperset(acknowledged))
+        wait_for("a watch reports every write", lambda: {it["key"] for it in self.changes()}.issuperset(acknowledged))
         changes = self.changes()
         slots: dict[int, int] = {}
         revisions: dict[str, int] = {}

@@ -3,11 +3,13 @@
 //! Both begin with a tag that no question and no reply has. So a release without them answers
 //! [`Reply::Malformed`](super::Reply::Malformed), and a client can tell.
 
+use std::borrow::Cow;
+
 use leasehold_engine::state_machine::{AppliedLog, Extension, StateMachine};
 use serde::{Deserialize, Serialize};
 use spec::Slot;
 
-use super::request::Key;
+use super::request::{Change, Condition, Key};
 use super::{Entry, encode};
 use crate::byte_string;
 
@@ -104,6 +106,25 @@ impl Shape {
     }
 }
 
+/// What a reader of the feed needs of an update. A reader only counts a transaction's guards, so those lose their conditions if a client
+/// from before the [switch](spec::internal::switch) could not decode one.
+pub(super) fn for_readers(update: &[u8]) -> Cow<'_, [u8]> {
+    match Shape::of(update) {
+        Shape::Other => Cow::Borrowed(&[]),
+        // The second byte begins the number of guards.
+        Shape::Transaction
+            if update.get(1) != Some(&0)
+                && let Ok(change) = postcard::from_bytes::<Change<&[u8]>>(update)
+                && !change.is_known(false)
+                && let Change::Transaction { mut guards, steps } = change =>
+        {
+            guards.iter_mut().for_each(|guard| guard.condition = Condition::Always);
+            encode(&Change::Transaction { guards, steps }).into()
+        }
+        Shape::Single | Shape::Transaction => update.into(),
+    }
+}
+
 /// Answers [`Query::Effects`].
 pub(super) fn effects_from(log: &dyn AppliedLog, first: Slot, mut offset: usize) -> Answer {
     if first < log.first() {
@@ -112,9 +133,9 @@ pub(super) fn effects_from(log: &dyn AppliedLog, first: Slot, mut offset: usize)
     let (mut pieces, mut room, mut last) = (Vec::new(), ANSWER_BYTES, Slot(first.0.saturating_sub(1)));
     for slot in (first.0..=log.last().0).map(Slot).take(ANSWER_SLOTS) {
         if let Some((update, notes)) = log.noted(slot) {
-            let update = if Shape::of(update) == Shape::Other { &[] } else { update };
+            let update = for_readers(update);
             let mut bytes = Vec::new();
-            for part in [update, notes] {
+            for part in [&update, notes] {
                 let rest = part.get(offset..).unwrap_or_default();
                 offset = offset.saturating_sub(part.len());
                 bytes.extend_from_slice(&rest[..rest.len().min(room + 1 - bytes.len())]);
