@@ -18,7 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import redis
-from cluster import FOUNDERS, TIMEOUT_S, Cluster, wait_for
+from cluster import FOUNDERS, TIMEOUT_S, Cluster, crowd, wait_for
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 
@@ -104,7 +104,7 @@ class Watch:
             if slot < slots.get(group, 0) or change["revision"] <= revisions.get(key, 0):
                 raise RuntimeError(f"a number has repeated or fallen in {change}")
             slots[group], revisions[key] = slot, change["revision"]
-        writes = [change for change in changes if change.get("value") == value_of(change["key"])]
+        writes = [change for change in changes if not change["key"].startswith("count/")]
         if len({(change.get("group"), change["slot"]) for change in writes}) != len(writes):
             raise RuntimeError("two updates have the same slot")
         seen = Counter(change["key"] for change in writes)
@@ -182,7 +182,8 @@ def upgrade_under_load(cluster: Cluster, new: Path) -> Load:
                     load.await_progress()
                     wait_for("a watch commits", lambda: watch_commits(cluster, server, comes_and_goes=False))
             wait_for("the switch", lambda: not watch_commits(cluster, 0, comes_and_goes=True))
-            load.await_progress()
+            with crowd(cluster.program, cluster.directory / "client.toml"):
+                load.await_progress()
         finally:
             load.over.set()
             for client in clients:

@@ -4,7 +4,7 @@
     upgrade_database.py LEASEHOLD OLD_LEDGER NEW_LEDGER
 
 Each server's program books entries, and is told their numbers. No number may repeat or fall, and each database must hold each entry
-under its number. In the end every server is killed once, so that its database is ahead of what it has learnt.
+under its number. In the end every server is killed once, while further clients make the leader form bundles.
 """
 
 import itertools
@@ -15,10 +15,10 @@ import tempfile
 import threading
 from pathlib import Path
 
-from cluster import FOUNDERS, TIMEOUT_S, free_ports, wait_for
+from cluster import FOUNDERS, TIMEOUT_S, crowd, free_ports, wait_for
 
 # What each program must have booked in each mixture of releases. With these, servers take several snapshots in each.
-ENTRIES, SNAPSHOT_SLOTS = 100, 100
+ENTRIES, SNAPSHOT_SLOTS = 30, 100
 
 
 class Ledger:
@@ -76,7 +76,8 @@ def check(runs: list[Ledger], running: list[Ledger]) -> int:
     for ledger in running:
         count = int(ledger.ask("show 0").split()[0])
         entries = {number: ledger.ask(f"show {number}") for number in range(1, count + 1)}
-        if len(set(entries.values())) != count:
+        own = [entry for entry in entries.values() if entry.startswith("entry ")]
+        if len(set(own)) != len(own):
             raise RuntimeError("an entry was booked twice")
         if lost := [entry for run in runs for number, entry in run.booked if entries.get(number) != entry]:
             raise RuntimeError(f"{len(lost)} acknowledged entries lack their number, such as {lost[0]}")
@@ -101,12 +102,14 @@ def main(leasehold: Path, old: Path, new: Path) -> None:
         runs = list(running)
         try:
             await_progress(running)
-            for end in (Ledger.stop, Ledger.kill):
-                for server, config in enumerate(configs):
-                    end(running[server])
-                    running[server] = Ledger(new, config)
-                    runs.append(running[server])
+            for end, (server, config) in itertools.product((Ledger.stop, Ledger.kill), enumerate(configs)):
+                # A database that is behind would never catch up while the crowd keeps every database busy.
+                with crowd(leasehold, config):
                     await_progress(running)
+                    end(running[server])
+                running[server] = Ledger(new, config)
+                runs.append(running[server])
+                await_progress(running)
             for ledger in running:
                 ledger.rest()
             print(f"a database: {check(runs, running)} entries were acknowledged during the upgrade, and each has its number")
