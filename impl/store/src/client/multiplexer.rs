@@ -27,6 +27,8 @@ use crate::kv::{Question, Reply};
 
 /// Maximum operations in flight per group. Each update in flight needs a session, and servers keep a limited number.
 const SESSIONS_MAX: usize = 256;
+/// Other operations begin only while fewer are in flight. More reads are no faster, and their long answers would overflow the socket.
+const READS_MAX: usize = 64;
 /// Interval between timeout checks for operations that wait for a session.
 const SWEEP_EVERY: Span = millis(10);
 /// Interval between membership requests to all servers while searching: the list may be full of servers that are gone.
@@ -130,6 +132,17 @@ struct Group {
     waiting: VecDeque<(Order, LocalTime)>,
 }
 
+impl Group {
+    /// The operation that has waited longest, if it may begin.
+    fn take_next(&mut self) -> Option<(Order, LocalTime)> {
+        let in_flight = self.lanes - self.free.len();
+        self.waiting.pop_front_if(|(order, _)| {
+            in_flight
+                < if matches!(order.operation, Operation::Propose(_)) { SESSIONS_MAX } else { READS_MAX }
+        })
+    }
+}
+
 impl<N: Network> Multiplexer<N> {
     pub(super) fn new(link: Link<N>, orders: Receiver<Ordered>, routes: Router<()>, rng: Rng) -> Self {
         let now = link.now();
@@ -164,11 +177,9 @@ impl<N: Network> Multiplexer<N> {
             match self.orders.try_recv() {
                 Ok(Ordered::Pause(length, done)) => self.pauses.push((self.link.now() + span(length), done)),
                 Ok(Ordered::Operation(order)) => {
-                    let deadline = self.link.now() + span(order.timeout);
-                    match self.free_lane(order.group) {
-                        Some(place) => self.begin(place, order, deadline),
-                        None => self.group(order.group).waiting.push_back((order, deadline)),
-                    }
+                    let (group, deadline) = (order.group, self.link.now() + span(order.timeout));
+                    self.group(group).waiting.push_back((order, deadline));
+                    self.begin_waiting(group);
                 }
                 Err(TryRecvError::Empty) => return true,
                 Err(TryRecvError::Disconnected) => return false,
@@ -323,22 +334,26 @@ impl<N: Network> Multiplexer<N> {
         self.groups.entry(group).or_default()
     }
 
-    /// Returns an idle lane, creating one if needed; `None` if the group is at its limit.
-    fn free_lane(&mut self, id: u16) -> Option<usize> {
+    fn begin_waiting(&mut self, group: u16) {
+        while let Some((order, deadline)) = self.group(group).take_next() {
+            let place = self.free_lane(group);
+            self.begin(place, order, deadline);
+        }
+    }
+
+    /// Returns an idle lane, creating one if needed.
+    fn free_lane(&mut self, id: u16) -> usize {
         let place = self.lanes.len();
         let group = self.group(id);
         if let Some(place) = group.free.pop() {
-            return Some(place);
-        }
-        if group.lanes == SESSIONS_MAX {
-            return None;
+            return place;
         }
         group.lanes += 1;
         let rng = Rng::seeded(self.rng.next_u64());
         let mut session = Session::new(self.link.addresses(), rng).at_place(place);
         self.group(id).server.into_iter().for_each(|server| session.prefer(server));
         self.lanes.push(Lane { group: id, session, current: None });
-        Some(place)
+        place
     }
 
     fn begin(&mut self, place: usize, order: Order, deadline: LocalTime) {
@@ -368,10 +383,8 @@ impl<N: Network> Multiplexer<N> {
             let _ = done.send(ended); // The caller may have stopped waiting.
         }
         self.group(id).server = Some(self.lanes[place].session.target());
-        match self.group(id).waiting.pop_front() {
-            Some((order, deadline)) => self.begin(place, order, deadline),
-            None => self.group(id).free.push(place),
-        }
+        self.group(id).free.push(place);
+        self.begin_waiting(id);
     }
 
     /// Ends the pauses and operations whose deadline has passed.
@@ -429,6 +442,39 @@ impl<N: Network> Multiplexer<N> {
                 ClientError::Io(io::Error::new(error.kind(), error.to_string()))
             }
             .into()));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn more_updates_than_reads_may_be_in_flight() {
+        let (update, read) = (Operation::Propose("u".into()), Operation::Read("q".into()));
+        for (operation, limit) in [(update, SESSIONS_MAX), (read, READS_MAX)] {
+            let may_begin = |in_flight: usize| {
+                let (operation, (done, _)) = (operation.clone(), oneshot::channel());
+                let order = Order {
+                    group: GROUP,
+                    operation,
+                    target: Target::Any,
+                    timeout: Duration::ZERO,
+                    is_patient: false,
+                    done,
+                };
+                let waiting = [(order, LocalTime(0))].into();
+                Group {
+                    lanes: SESSIONS_MAX,
+                    server: None,
+                    free: (in_flight..SESSIONS_MAX).collect(),
+                    waiting,
+                }
+                .take_next()
+                .is_some()
+            };
+            assert_eq!([limit - 1, limit].map(may_begin), [true, false]);
         }
     }
 }
