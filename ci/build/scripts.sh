@@ -14,6 +14,8 @@ fi
 export PATH=$tools/bin:$PATH PYTHONPATH=$tools PYTHONDONTWRITEBYTECODE=1
 
 git ls-files 'ci/*.py' "${OLDER[@]}" | xargs ruff check --no-cache --line-length 120 --target-version py311 --select E,F,W,B
-git ls-files 'ci/*.py' "${OLDER[@]}" ':!*_test.py' | xargs python3 -m mypy --strict --cache-dir "$tools/cache"
+git ls-files 'ci/*.py' ':!ci/release' ':!*_test.py' | xargs python3 -m mypy --strict --cache-dir "$tools/cache"
+# Apart, because they import older scripts, of which one shares its name with another folder's.
+git ls-files 'ci/release/*.py' "${OLDER[@]}" | xargs python3 -m mypy --strict --follow-imports skip --cache-dir "$tools/cache"
 shellcheck --external-sources --source-path SCRIPTDIR --severity warning ci/*.sh ci/*/*.sh .ci/run
 python3 ci/pieces_test.py

@@ -5,9 +5,6 @@ import random
 import socket
 import subprocess
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
-from pathlib import Path
 
 FOUNDERS = 3
 TIMEOUT_S = 60
@@ -37,20 +34,6 @@ def free_ports(count):
 
     ports = filter(is_free, random.sample(range(10_240, 32_768), 1_000))
     return [next(ports) for _ in range(count)]
-
-
-@contextmanager
-def crowd(leasehold: Path, config: Path) -> Iterator[None]:
-    """Clients that write together, so that a leader bundles their updates. Their keys begin with `key `."""
-    words = ["bench", "--config", str(config), "--clients", "4", "--value-size", "8", "--seconds", "3600"]
-    process = subprocess.Popen([str(leasehold), *words], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    try:
-        yield
-        if process.poll() is not None:
-            raise RuntimeError(f"the crowd of clients ended with {process.returncode}")
-    finally:
-        process.kill()
-        process.wait()
 
 
 class Cluster:

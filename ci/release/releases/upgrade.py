@@ -18,9 +18,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import redis
-from cluster import FOUNDERS, TIMEOUT_S, Cluster, crowd, wait_for
+from cluster import FOUNDERS, TIMEOUT_S, Cluster, wait_for
+from crowd import crowd
 from redis.backoff import NoBackoff
 from redis.retry import Retry
+from watch import Watch
 
 # What each client must have had acknowledged in each mixture of releases. With these, servers take several snapshots in each.
 REDIS_WRITES, COMMAND_WRITES, SNAPSHOT_SLOTS = 500, 10, 200
@@ -73,45 +75,6 @@ class Load:
                 raise RuntimeError(f"{written[server]} transactions of client {server} counted to {pairs[f'count/{server}']}")
 
 
-class Watch:
-    """A running `kv watch`. As a context, it leaves no process behind."""
-
-    def __init__(self, cluster: Cluster, program: Path, name: str) -> None:
-        self.path = cluster.directory / f"{name}.watch"
-        command = [str(program), "kv", "watch", "--config", "client.toml", "--timeout-ms", str(TIMEOUT_S * 1000)]
-        with self.path.open("w") as lines:
-            self.process = subprocess.Popen(command, cwd=cluster.directory, stdout=lines)
-
-    def __enter__(self) -> "Watch":
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.process.kill()
-        self.process.wait()
-
-    def changes(self) -> list[dict]:
-        if self.process.poll() is not None:
-            raise RuntimeError(f"the {self.path.stem} watch ended with {self.process.returncode}")
-        return [json.loads(line) for line in self.path.read_text().split("\n")[:-1]]
-
-    def check(self, acknowledged: list[str]) -> None:
-        wait_for("a watch reports every write", lambda: {it["key"] for it in self.changes()}.issuperset(acknowledged))
-        changes = self.changes()
-        slots: dict[int, int] = {}
-        revisions: dict[str, int] = {}
-        for change in changes:
-            group, slot, key = change.get("group", 0), change["slot"], change["key"]
-            if slot < slots.get(group, 0) or change["revision"] <= revisions.get(key, 0):
-                raise RuntimeError(f"a number has repeated or fallen in {change}")
-            slots[group], revisions[key] = slot, change["revision"]
-        writes = [change for change in changes if not change["key"].startswith("count/")]
-        if len({(change.get("group"), change["slot"]) for change in writes}) != len(writes):
-            raise RuntimeError("two updates have the same slot")
-        seen = Counter(change["key"] for change in writes)
-        if wrong := [key for key in acknowledged if seen[key] != 1]:
-            raise RuntimeError(f"a watch reports {wrong[0]} {seen[wrong[0]]} times")
-
-
 def value_of(key):
     return f"the value of {key}"
 
@@ -152,8 +115,8 @@ def upgrade(cluster, old, new):
     cluster.await_well()
     back_up_and_restore(cluster, new)
     with Watch(cluster, old, "old") as old_watch, Watch(cluster, new, "new") as new_watch:
-        for watch in (old_watch, new_watch):
-            wait_for("a watch has begun", lambda: cluster.ask("kv", "put", "begun", "v") is not None and watch.changes())
+        old_watch.await_start()
+        new_watch.await_start()
         load = upgrade_under_load(cluster, new)
         acknowledged = [key for keys in load.acknowledged.values() for key in keys]
         old_watch.check(acknowledged)

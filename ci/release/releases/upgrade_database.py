@@ -3,8 +3,8 @@
 
     upgrade_database.py LEASEHOLD OLD_LEDGER NEW_LEDGER
 
-Each server's program books entries, and is told their numbers. No number may repeat or fall, and each database must hold each entry
-under its number. In the end every server is killed once, while further clients make the leader form bundles.
+Each server's program books entries, and is told their numbers. No number may repeat or fall, and each database must
+hold each entry under its number. In the end every server is killed once, while the leader forms bundles.
 """
 
 import itertools
@@ -15,7 +15,8 @@ import tempfile
 import threading
 from pathlib import Path
 
-from cluster import FOUNDERS, TIMEOUT_S, crowd, free_ports, wait_for
+from cluster import FOUNDERS, TIMEOUT_S, free_ports, wait_for
+from crowd import crowd
 
 # What each program must have booked in each mixture of releases. With these, servers take several snapshots in each.
 ENTRIES, SNAPSHOT_SLOTS = 30, 100
@@ -27,7 +28,9 @@ class Ledger:
     runs = itertools.count()
 
     def __init__(self, program: Path, config: Path) -> None:
-        self.process = subprocess.Popen([program, "serve", config], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self.process = subprocess.Popen(
+            [program, "serve", config], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
+        )
         self.booked: list[tuple[int, str]] = []
         self.over = threading.Event()
         self.thread = threading.Thread(target=self.book, args=(next(self.runs),), daemon=True)
@@ -65,7 +68,10 @@ class Ledger:
 
 def await_progress(ledgers: list[Ledger]) -> None:
     wanted = [len(ledger.booked) + ENTRIES for ledger in ledgers]
-    wait_for("all book entries", lambda: all(len(ledger.booked) >= count for ledger, count in zip(ledgers, wanted)))
+    wait_for(
+        "all book entries",
+        lambda: all(len(ledger.booked) >= count for ledger, count in zip(ledgers, wanted, strict=True)),
+    )
 
 
 def check(runs: list[Ledger], running: list[Ledger]) -> int:
@@ -89,7 +95,8 @@ def configure(leasehold: Path, directory: Path) -> list[Path]:
     configs = [directory / f"{server}.toml" for server in range(FOUNDERS)]
     for server, config in enumerate(configs):
         config.write_text(
-            f'server = {server}\ndata = "{server}"\nservers = {addresses}\ninsecure = true\nsnapshot_slots = {SNAPSHOT_SLOTS}\n'
+            f'server = {server}\ndata = "{server}"\nservers = {addresses}\n'
+            f"insecure = true\nsnapshot_slots = {SNAPSHOT_SLOTS}\n"
         )
         subprocess.run([leasehold, "init", "--config", config], check=True, capture_output=True)
     return configs
@@ -112,7 +119,8 @@ def main(leasehold: Path, old: Path, new: Path) -> None:
                 await_progress(running)
             for ledger in running:
                 ledger.rest()
-            print(f"a database: {check(runs, running)} entries were acknowledged during the upgrade, and each has its number")
+            entries = check(runs, running)
+            print(f"a database: {entries} entries were acknowledged during the upgrade, and each has its number")
         finally:
             for ledger in running:
                 ledger.kill()
