@@ -370,6 +370,7 @@ impl Progress {
     /// [progress](SnapshotPolicy::progress) of all `groups` since the start.
     ///
     /// A checkpoint also repeats the `ahead_bytes` of votes that are not committed here. A group that lags has many.
+    /// A frozen state is no reason to wait: its verdict needs a majority of this group, and the other groups do not.
     pub(crate) fn blocks_trimming(
         &self,
         applied: Slot,
@@ -379,11 +380,16 @@ impl Progress {
     ) -> bool {
         let (slots, bytes) = self.since_try(applied, applied_bytes);
         let own = policy.progress(slots, bytes + ahead_bytes);
-        let all = all.saturating_sub(self.logged_at);
-        self.is_idle() && all >= 1000 && own.saturating_mul(REPEATED_PART * groups) <= all
+        let all = self.since_checkpoint(all);
+        self.writing.is_empty() && all >= 1000 && own.saturating_mul(REPEATED_PART * groups) <= all
     }
 
-    /// Notes that a checkpoint of the group is appended to the log.
+    /// The progress of all groups since this group's last checkpoint.
+    pub(crate) fn since_checkpoint(&self, all: u64) -> u64 {
+        all.saturating_sub(self.logged_at)
+    }
+
+    /// Notes that a checkpoint of the group is appended to the log, or that a snapshot is to bring one.
     pub(crate) fn note_checkpoint(&mut self, all: u64) {
         self.logged_at = all;
     }
@@ -613,5 +619,20 @@ mod tests {
         assert_eq!([0, 1, 2].map(|me| first(me).bytes), [300, 200, 100]);
         let often = SnapshotPolicy { slots: 2, bytes: u64::MAX };
         assert_eq!(often.first(2, 3).slots, 1, "an interval is never nothing");
+    }
+
+    #[test]
+    fn a_group_whose_frozen_state_waits_does_not_keep_the_shared_log() {
+        let blocks = |progress: &Progress, all| {
+            progress.blocks_trimming(Slot(5), (0, 0), SnapshotPolicy::default(), (all, 3))
+        };
+        let mut progress = Progress::default();
+        progress.begin_try(Slot(5), Slot(5), 0);
+        progress.begin_freezing();
+        progress.note_checkpoint(4000);
+        assert_eq!([blocks(&progress, 4999), blocks(&progress, 5000)], [false, true]);
+        progress.end_freezing(Some(Slot(5)));
+        progress.begin(Origin::Own);
+        assert!(!blocks(&progress, 5000), "the snapshot's own record comes with its write");
     }
 }

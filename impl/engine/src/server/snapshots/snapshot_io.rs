@@ -44,6 +44,7 @@ pub(crate) fn freeze_due<D: Storage, N: Network, S: StateMachine>(
         group.snapshots.limit_shared_log(shared_log, states, policy);
         if group.freeze_if_due(share) {
             group.snapshots.note_shared_log(shared_log);
+            group.snapshots.note_checkpoint(all);
         } else if hosted > 1 {
             group.unblock_trimming(policy, (all, hosted), &mut io.journal);
         }
