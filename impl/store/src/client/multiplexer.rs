@@ -27,7 +27,7 @@ use crate::kv::{Question, Reply};
 
 /// Maximum operations in flight per group. Each update in flight needs a session, and servers keep a limited number.
 const SESSIONS_MAX: usize = 256;
-/// Other operations begin only while fewer are in flight. More reads are no faster, and their long answers would overflow the socket.
+/// A read begins only while fewer operations than this are in flight. More reads are no faster, and long answers overflow the socket.
 const READS_MAX: usize = 64;
 /// Interval between timeout checks for operations that wait for a session.
 const SWEEP_EVERY: Span = millis(10);
