@@ -127,6 +127,13 @@ fn a_leader_that_needs_a_snapshot_does_not_hold_up_a_quorum() {
     pass(3, 870_943_575..870_943_576);
 }
 
+/// With this seed, a restarted server's database is ahead of its log, and of the only snapshot. The election needs that server.
+#[needs::long]
+#[test]
+fn a_database_that_is_ahead_of_the_only_snapshot_does_not_hold_up_an_election() {
+    pass(1, 125_718_143..125_718_144);
+}
+
 /// With this seed, the only other executor would lose its data directory while the first still waits for a checkpoint.
 #[needs::long]
 #[test]

@@ -359,6 +359,12 @@ impl Applier {
         }
     }
 
+    /// A peer has committed this slot, so the log cannot end before it. Only a leader can say where the log does end, and the election
+    /// may need this server to take a snapshot that is older than its database.
+    pub fn on_chosen(&mut self, slot: Slot) {
+        self.chosen = self.chosen.max(slot);
+    }
+
     /// At some moment since the start, no slot after this one was chosen. Tell it before any later update.
     pub fn on_log_end(&mut self, end: Slot) {
         (self.chosen, self.knows_end) = (self.chosen.max(end), true);

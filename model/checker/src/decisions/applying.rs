@@ -31,6 +31,7 @@ pub(super) const DECISION: Decision = Decision {
         STORED_BEFORE_ACCEPTED,
         ANY_RESULT_ANSWERS,
         TRIMMED_AS_EXECUTED,
+        ONLY_LEADER_BELIEVED,
     ],
     explore: explore::<State>,
 };
@@ -70,6 +71,10 @@ const ANY_RESULT_ANSWERS: Mistake = Mistake {
 const TRIMMED_AS_EXECUTED: Mistake = Mistake {
     name: "trimmed-as-executed",
     instead: "a stream is trimmed as far as it is chosen, and not as far as a checkpoint covers it",
+};
+const ONLY_LEADER_BELIEVED: Mistake = Mistake {
+    name: "only-leader-believed",
+    instead: "a database counts as ahead of the cluster until a leader has said where the log ends",
 };
 
 /// The slots that are chosen after the cluster's beginning.
@@ -159,6 +164,7 @@ enum Action {
     Start(Found),
     Deliver(u64),
     FindEnd,
+    HearPeer,
     Freeze,
     Fetch(u64),
     FetchUnreadable,
@@ -235,6 +241,20 @@ impl State {
     fn learn(&mut self, slot: u64) -> Option<()> {
         self.is_new = false;
         require(slot <= self.process?.log_end.unwrap_or(self.chosen))
+    }
+
+    /// A peer says how far it has committed. An answer about the log's end that is on its way still arrives.
+    fn hear_peer(&mut self, variant: Variant) -> Option<()> {
+        require(!self.is_merged && !variant.is(ONLY_LEADER_BELIEVED))?;
+        self.process.as_mut().map(|process| process.applier.on_chosen(Slot(self.chosen)))
+    }
+
+    /// Whether a right copy takes the next snapshot that a peer may have. Without a leader, no peer can make a later one.
+    fn follows_without_leader(mut self, variant: Variant) -> bool {
+        self.hear_peer(variant);
+        let applier =
+            self.process.map(|process| process.applier).filter(|_| self.content.is_right && !self.is_merged);
+        applier.is_none_or(|applier| applier.lacks_state() || applier.admits(applier.position().next()))
     }
 
     fn deliver(&mut self, slot: u64) -> Option<()> {
@@ -380,6 +400,7 @@ impl World for State {
         actions.extend([
             Action::Deliver(applier.position().0 + 1),
             Action::FindEnd,
+            Action::HearPeer,
             Action::Freeze,
             Action::FetchUnreadable,
             Action::Crash,
@@ -397,6 +418,7 @@ impl World for State {
                 let Process { applier, log_end, .. } = self.process.as_mut()?;
                 applier.on_log_end(Slot(log_end.take()?));
             }
+            Action::HearPeer => self.hear_peer(variant)?,
             Action::Freeze => self.freeze(variant)?,
             Action::Fetch(slot) => self.fetch(slot)?,
             Action::FetchUnreadable => {
@@ -465,13 +487,13 @@ impl World for State {
                 return Some("an update would now be acknowledged with a result that is not its own");
             }
         }
-        (!self.catches_up(variant)).then_some(STUCK)
+        (!self.catches_up(variant) || !self.follows_without_leader(variant)).then_some(STUCK)
     }
 
     fn place(&self, action: &Action) -> Place {
         match action {
             Action::Choose(_) | Action::Checkpoint | Action::Tick => Place::At(0),
-            Action::Deliver(_) | Action::Fetch(_) | Action::FetchUnreadable => {
+            Action::Deliver(_) | Action::HearPeer | Action::Fetch(_) | Action::FetchUnreadable => {
                 Place::Arrow { from: 0, to: 1 }
             }
             Action::Start(_) | Action::FindEnd | Action::Freeze | Action::LogWhileStopping => Place::At(1),
@@ -542,6 +564,7 @@ impl Display for Action {
             }
             Self::Deliver(slot) => return write!(f, "the server learns slot {slot}"),
             Self::FindEnd => "the server learns where the log ended at its start",
+            Self::HearPeer => "a peer tells the server how far it has committed",
             Self::Freeze => "the server takes a snapshot",
             Self::Fetch(slot) => return write!(f, "the server gets a peer's snapshot of slot {slot}"),
             Self::FetchUnreadable => "the state machine rejects a peer's snapshot, and the server stops",

@@ -46,6 +46,8 @@ pub(crate) fn share_doubts(core: &mut Core<impl Clock, impl Storage, impl Networ
                 let ask = Ask::Read(INDEX_QUERY.into());
                 core.io.endpoint.ask(address, group.id, Request { number, ask });
             }
+            let statuses = core.survey.statuses(group.id, core.clock.now());
+            statuses.for_each(|status| group.host.on_chosen(status.committed));
         }
     }
 }
