@@ -13,7 +13,7 @@ struct Package {
     layers: &'static [&'static [&'static str]],
 }
 
-const PACKAGES: &[Package] = &[CHECKER, DISTRIBUTED, MODEL, TRANSPORT, BENCHES];
+const PACKAGES: &[Package] = &[SETS, CHECKER, DISTRIBUTED, MODEL, TRANSPORT, BENCHES];
 
 /// The cluster's crates. Cargo keeps the layers between them.
 const CLUSTER: &[&str] =
@@ -36,6 +36,23 @@ const BENCHES: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/../benches/src"),
     roots: &["crate"],
     layers: &[&["plot", "servers"], &["merged"], &["figures", "large_store", "peers"], &["main"]],
+};
+
+const SETS: Package = Package {
+    source: concat!(env!("CARGO_MANIFEST_DIR"), "/sets/src"),
+    roots: &["crate"],
+    layers: &[
+        &["hash", "layout", "shorten"],
+        &["messages"],
+        &["sets"],
+        &["antichain", "protocol"],
+        &["agenda", "closure"],
+        &["expand"],
+        &["trace"],
+        &["search"],
+        &["actor"],
+        &["lib"],
+    ],
 };
 
 const CHECKER: Package = Package {

@@ -7,7 +7,7 @@ use spec::{Leading, Preparing, Recovering, Role, ServerId, ServerSet, Slot};
 use crate::scope::Scope;
 use crate::state::{Node, NodeRef};
 use crate::step::Input;
-use crate::system::liveness::{Cycle, Happened, Lasso, Network, Reason, Stuck};
+use crate::system::liveness::{Cycle, Happened, Lasso, Network, Reason};
 use crate::tell::standing::granted;
 use crate::tell::words::{self, the_servers};
 
@@ -33,10 +33,7 @@ pub(super) fn told(scope: &Scope, lasso: &Lasso, harm: Option<String>, taken: us
     }
     let is_harm = matches!(
         lasso.reason,
-        Reason::Endless(_)
-            | Reason::Grows(_)
-            | Reason::Flood
-            | Reason::Stuck(Stuck::Lost(_) | Stuck::LaggingCandidate(_))
+        Reason::Endless(_) | Reason::Grows(_) | Reason::Flood | Reason::Lost(_) | Reason::LaggingCandidate(_)
     );
     let outcome = match lasso.cycle {
         _ if is_harm => "then",

@@ -7,9 +7,10 @@ use std::sync::{Arc, OnceLock};
 
 use stateright::{Checker, Model, Property};
 
+use state_sets::hash::{Wide, deep_size, wide_hash};
+
 use super::world::{Place, Run, RunStep, SearchResult, Task, Variant, World};
 use crate::search::reference::{BYTES_PER_STATE, watch};
-use crate::state::intern::{Wide, deep_size, wide_hash};
 use crate::step::calls::guarded_in;
 
 const CLAIM: &str = "the claim";

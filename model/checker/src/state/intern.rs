@@ -3,71 +3,19 @@
 //!
 //! Interned values are never freed: they live as long as their exploration, which lasts as long as the process.
 
-use std::collections::HashMap;
 use std::fmt;
-use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash, Hasher};
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::Deref;
 use std::sync::{Mutex, RwLock};
 
-/// A hasher for keys that are hashes or small numbers already.
-#[derive(Default)]
-struct Identity(u64);
-
-impl Hasher for Identity {
-    fn finish(&self) -> u64 {
-        self.0
-    }
-    fn write(&mut self, bytes: &[u8]) {
-        for &byte in bytes {
-            self.0 = self.0.rotate_left(8) ^ u64::from(byte);
-        }
-    }
-    fn write_u64(&mut self, value: u64) {
-        // Fibonacci hashing: small numbers must spread over the table.
-        self.0 = (self.0 ^ value).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-    }
-    fn write_usize(&mut self, value: usize) {
-        self.write_u64(value as u64);
-    }
-}
-
-/// A map whose keys hash to themselves.
-type FastMap<K, V> = HashMap<K, V, BuildHasherDefault<Identity>>;
+use foldhash::HashMap;
+use state_sets::hash::fingerprint;
 
 /// The hash of a value's content: the same in every run.
 pub fn content_hash(value: &impl Hash) -> u64 {
     let mut hasher = Buffered(Vec::with_capacity(1024));
     value.hash(&mut hasher);
     hasher.finish()
-}
-
-/// A hash of 128 bits. Two words, because a `u128` would pad the entries of a table.
-pub(crate) type Wide = [u64; 2];
-
-/// A hash that stands for one of as many values as there are global states. The chance that two of 10^12 coincide is 10^-15.
-#[inline]
-pub(crate) fn wide_hash(value: &impl Hash) -> Wide {
-    let half = |seed| foldhash::quality::FixedState::with_seed(seed).hash_one(value);
-    [half(0x243f_6a88_85a3_08d3), half(0xa409_3822_299f_31d0)]
-}
-
-/// The bytes of a value with all that it owns, roughly: as many as it gives to a hasher.
-pub(crate) fn deep_size(value: &impl Hash) -> usize {
-    struct Counter(usize);
-
-    impl Hasher for Counter {
-        fn finish(&self) -> u64 {
-            self.0 as u64
-        }
-        #[inline]
-        fn write(&mut self, bytes: &[u8]) {
-            self.0 += bytes.len();
-        }
-    }
-
-    let mut counter = Counter(0);
-    value.hash(&mut counter);
-    counter.0
 }
 
 /// Feeds the standard hasher all bytes at once; feeding it number by number is several times slower.
@@ -134,7 +82,7 @@ impl<T: fmt::Debug> fmt::Debug for Interned<T> {
 
 /// Results of steps from interned values, each computed once, for all threads.
 pub struct Memo<R: 'static> {
-    shards: [RwLock<FastMap<(usize, u64), &'static R>>; 64],
+    shards: [RwLock<HashMap<(usize, u64), &'static R>>; 64],
 }
 
 impl<R> Default for Memo<R> {
@@ -163,7 +111,7 @@ impl<R> Memo<R> {
 
 /// Stores each distinct value once.
 pub struct Interner<T: 'static> {
-    by_hash: Mutex<FastMap<u64, Vec<Interned<T>>>>,
+    by_hash: Mutex<HashMap<u64, Vec<Interned<T>>>>,
     by_index: RwLock<Vec<Interned<T>>>,
 }
 
@@ -182,7 +130,7 @@ impl<T: Hash + Eq> Interner<T> {
     /// Like `intern`, with a hash that is several times faster for large values. It may differ between versions of the program,
     /// so no order that a user sees may depend on it. One interner must use only one of the two.
     pub(crate) fn intern_quickly(&self, value: T) -> Interned<T> {
-        self.intern_hashed(foldhash::quality::FixedState::default().hash_one(&value), value)
+        self.intern_hashed(fingerprint(&value), value)
     }
 
     fn intern_hashed(&self, hash: u64, value: T) -> Interned<T> {

@@ -26,19 +26,18 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard};
 
 use spec::{ServerId, Slot};
+use state_sets::hash::wide_hash;
 
 use crate::scope::Scope;
-use crate::state::intern::{Memo, wide_hash};
+use crate::state::intern::Memo;
 use crate::state::{Choice, NodeRef};
 use crate::step::{Local, Stepper};
 use crate::variants::{Variant, rules};
-use lasso::Failure;
 use runner::Runner;
-use schedule::Conditions;
 
 pub use lasso::{Cycle, Happened, Lasso};
 pub use network::Network;
-pub use reason::{Amiss, Reason, Stuck};
+pub use reason::Reason;
 pub use times::RecoveryTimes;
 
 /// The deadline of a schedule, in election timeouts.
@@ -114,16 +113,10 @@ impl Liveness {
         *self.summaries.get(node, 0, || wide_hash(&self.stepper.flushed(&node))[0])
     }
 
-    /// Checks that the servers recover and apply the previously chosen values.
-    ///
-    /// # Errors
-    /// The requirement that stays unmet. [`Self::lasso`] says more.
-    pub fn attempt(&self, servers: &[NodeRef], chosen: &BTreeMap<Slot, Choice>) -> Result<(), Amiss> {
-        let checked = self.with_runner(|runner| runner.check(self, servers, chosen));
-        checked.map_err(|Failure { conditions, reason }| Amiss {
-            stuck: reason.as_stuck(),
-            network: conditions.network,
-        })
+    /// Why the servers fail to recover and apply the previously chosen values, and under which fault. [`Self::lasso`] says more.
+    pub fn failure(&self, servers: &[NodeRef], chosen: &BTreeMap<Slot, Choice>) -> Option<(Reason, Network)> {
+        let failure = self.with_runner(|runner| runner.check(self, servers, chosen)).err()?;
+        Some((failure.reason, failure.conditions.network))
     }
 
     /// The first schedule in which the servers fail to recover, if there is one.
@@ -132,19 +125,6 @@ impl Liveness {
             let failure = runner.check(self, servers, chosen).err()?;
             Some(runner.tell(self, servers, chosen, failure))
         })
-    }
-
-    /// A trace of the failing schedule.
-    pub fn story(&self, servers: &[NodeRef], amiss: Amiss) -> Vec<Happened> {
-        let lasso = self.lasso(servers, &BTreeMap::new()).filter(|lasso| lasso.network == amiss.network);
-        let Lasso { way_in, cycle, .. } = lasso.unwrap_or_else(|| {
-            let conditions = Conditions::of(amiss.network, false);
-            self.with_runner(|runner| {
-                let failure = Failure { conditions, reason: Reason::Stuck(amiss.stuck) };
-                runner.tell(self, servers, &BTreeMap::new(), failure)
-            })
-        });
-        way_in.into_iter().chain(cycle.into_iter().flat_map(|cycle| cycle.events)).collect()
     }
 
     /// The longest that the states which were checked so far took to recover.

@@ -232,7 +232,7 @@ fn recovers_first(seen: &Seen<'_>, voter: ServerId) -> bool {
 }
 
 fn recovers(seen: &Seen<'_>) -> bool {
-    seen.liveness.is_none_or(|(servers, liveness)| liveness.attempt(servers, &seen.ghost.chosen).is_ok())
+    seen.liveness.is_none_or(|(servers, liveness)| liveness.failure(servers, &seen.ghost.chosen).is_none())
 }
 
 fn reads(seen: &Seen<'_>) -> bool {

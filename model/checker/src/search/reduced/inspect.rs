@@ -1,6 +1,6 @@
 //! Checks the properties in every state of a state set, and every step from there.
 //!
-//! A set stands for up to millions of states. But a property reads only one [`Aspect`] of each server, which has few values. Each
+//! A set stands for up to millions of states. But a property reads only one [`Projection`] of each server, which has few values. Each
 //! combination of those values is evaluated once.
 //!
 //! Recoverability is evaluated for every combination of whole servers. The checks of a step read other servers only through
@@ -11,14 +11,14 @@ use std::cell::Cell;
 
 use foldhash::{HashMap, HashSet};
 use spec::ServerId;
+use state_sets::hash::{Wide, wide_hash};
+use state_sets::trace::Chain;
 
-use super::closure::Step;
-use super::expand::Expander;
-use super::rows::Rows;
-use super::sets::{Aspect, LocalSet, Projection, StateSet, each_combination};
+use super::Visit;
+use super::protocol::{Beyond, Expander, Paxos, Taken};
+use super::sets::{Projection, StateSet, each_combination, example};
 use crate::scope::SERVERS_MAX;
-use crate::state::intern::{Wide, wide_hash};
-use crate::state::{GhostRef, MessageSet, NodeRef, Peer, State};
+use crate::state::{NodeRef, Peer, State};
 use crate::system::properties::{BATCHES, QUESTION, RECOVERABILITY, bit};
 use crate::system::question::Question;
 use crate::system::tick::Tick;
@@ -33,6 +33,16 @@ pub(super) struct Violation {
     pub(super) action: Option<Action>,
 }
 
+impl Violation {
+    /// The actions that lead along a chain to this violation in its last set. There are none if the chain cannot be repeated, which
+    /// takes more messages than a state can hold.
+    pub(super) fn actions<'a>(&self, expander: &mut Expander<'a>, chain: &Chain<Paxos<'a>>) -> Vec<Action> {
+        chain
+            .actions(expander, &self.nodes)
+            .map_or_default(|actions| actions.into_iter().chain(self.action).collect())
+    }
+}
+
 /// The memory of what was checked is emptied at this size. Checking something again changes no result.
 const CHECKED_MAX: usize = 1 << 21;
 
@@ -45,54 +55,61 @@ pub(super) struct Inspector {
     reads_others: HashMap<(usize, usize), bool>,
     /// Whether a state has failed to recover. A failing schedule runs until its deadline, so one is enough.
     is_stuck: bool,
+    /// Whether no probe that looks at other servers is still to be reached.
+    has_all_probes: bool,
     /// What was found and not yet collected.
     pub(super) violations: Vec<Violation>,
 }
 
 impl Inspector {
-    /// Checks the set that `expander` has saturated last.
-    pub(super) fn inspect(&mut self, expander: &mut Expander<'_>, set: &StateSet) {
+    /// Looks whether a probe that needs other servers is still to be reached. That is too slow for every set.
+    pub(super) fn review_probes(&mut self, system: &System) {
+        self.has_all_probes = self.has_all_probes || !system.awaits_probe_of_others();
+    }
+
+    /// Shows the set that `expander` has saturated last to `visit`, the probes and the properties.
+    pub(super) fn inspect(&mut self, expander: &mut Expander<'_>, set: &StateSet, visit: Option<Visit<'_>>) {
+        if let Some(visit) = visit {
+            let servers: Vec<_> = expander.closures.iter().map(|closure| &closure.states[..]).collect();
+            visit(set.shared, &servers);
+        }
+        expander.protocol.example.nodes = example(expander.sets, set);
+        if !self.has_all_probes {
+            probe_with_others(expander);
+        }
         if self.checked.len() > CHECKED_MAX {
             self.checked.clear();
         }
-        let example = expander.example(set);
-        let state = State { nodes: example, messages: MessageSet::default(), ghost: set.ghost };
-        if let Some(question) = &expander.rows().system.question {
-            return self.question(question, expander.rows(), set, &state);
+        let paxos = &mut expander.protocol;
+        if let Some(question) = &paxos.system.question {
+            return self.question(question, paxos, set);
         }
-        self.states(expander.rows(), set, &state);
-        if expander.rows().system.suspects_batches() {
-            self.batches(expander.rows(), set, example);
+        self.states(paxos, set);
+        if paxos.system.suspects_batches() {
+            self.batches(paxos, set);
         }
-        for (place, server) in expander.rows().servers() {
-            let closure = &expander.closures[place];
-            for step in &closure.observed {
-                let mut before = state;
-                before.nodes[place] = closure.nodes[step.from];
-                self.step(expander.rows(), set, (before, server), step);
+        for (place, server) in paxos.servers() {
+            for step in &paxos.noticed[place].observed {
+                self.step(paxos, set, server, step);
             }
-            for (step, ghost) in &closure.beyond {
-                let mut before = state;
-                before.nodes[place] = closure.nodes[step.from];
-                self.beyond(expander.rows(), set, (before, server), (step, *ghost));
+            for beyond in &paxos.noticed[place].beyond {
+                self.beyond(paxos, set, server, beyond);
             }
         }
-        if expander.kinds_of_tick().next().is_some() {
-            self.ticks(expander, set, example);
+        if paxos.ticks.kinds().next().is_some() {
+            self.ticks(paxos, set);
         }
     }
 
     /// A user's question may read anything of the servers, so it is asked of every combination.
-    fn question(&mut self, question: &Question, rows: &Rows<'_>, set: &StateSet, example: &State) {
+    fn question(&mut self, question: &Question, paxos: &Paxos<'_>, set: &StateSet) {
         let properties = 1 << QUESTION;
         match question {
             Question::Always(holds) => {
-                let whole: Vec<_> = rows
-                    .servers()
-                    .map(|(at, _)| rows.sets[set.servers[at]].project(|it| it.0.hash))
-                    .collect();
-                let violated = |state: &State| if holds(rows.system, state) { 0 } else { properties };
-                self.each_new(whole.iter(), wide_hash(&set.ghost.0.index), example, violated, None);
+                let whole: Vec<_> =
+                    paxos.locals(set).map(|local| Projection::new(local, |node| node.0.hash)).collect();
+                let violated = |state: &State| if holds(paxos.system, state) { 0 } else { properties };
+                self.each_new(whole.iter(), wide_hash(&set.shared.0.index), &paxos.example, violated, None);
             }
             Question::Unreached(_, first) => self.violations.extend(first.get().map(|(before, action)| {
                 Violation { properties, nodes: before.nodes, action: Some(*action) }
@@ -100,34 +117,27 @@ impl Inspector {
         }
     }
 
-    fn batches(&mut self, rows: &Rows<'_>, set: &StateSet, mut nodes: [NodeRef; SERVERS_MAX]) {
-        let mut all = rows
-            .servers()
-            .flat_map(|(at, _)| rows.sets[set.servers[at]].nodes.iter().map(move |&it| (at, it)));
-        if let Some((at, node)) = all.find(|&(_, node)| rows.system.unequal_batch_at(node).is_some()) {
-            nodes[at] = node;
+    fn batches(&mut self, paxos: &Paxos<'_>, set: &StateSet) {
+        let mut all =
+            paxos.locals(set).zip(0..).flat_map(|(local, at)| local.states.iter().map(move |&it| (at, it)));
+        if let Some((at, node)) = all.find(|&(_, node)| paxos.system.unequal_batch_at(node).is_some()) {
+            let nodes = paxos.example_with(at, node).nodes;
             self.violations.push(Violation { properties: bit(BATCHES), nodes, action: None });
         }
     }
 
     /// The properties of states.
-    fn states(&mut self, rows: &Rows<'_>, set: &StateSet, example: &State) {
-        let Rows { system, sets, .. } = rows;
-        let locals = || set.servers[..system.scope.servers.into()].iter().map(|&id| &sets[id]);
-        let facts = locals().map(LocalSet::facts);
-        self.each_new(
-            facts,
-            wide_hash(&(0, set.ghost.0.index)),
-            example,
-            |state| system.broken_by_facts(state),
-            None,
-        );
+    fn states(&mut self, paxos: &Paxos<'_>, set: &StateSet) {
+        let Paxos { system, example, .. } = paxos;
+        let (facts, seed) = (paxos.locals(set).map(Projection::facts), wide_hash(&(0, set.shared.0.index)));
+        self.each_new(facts, seed, example, |state| system.broken_by_facts(state), None);
         if let Some(liveness) =
             system.liveness.as_ref().filter(|_| system.checks_recovery() && !self.is_stuck)
         {
-            let restarted =
-                locals().map(|local| local.projection(Aspect::Recovery, |node| liveness.summary(node)));
-            let chosen = wide_hash(&(1, &set.ghost.chosen));
+            let restarted = paxos.locals(set).map(|local| {
+                local.notes.recovery.get_or_init(|| Projection::new(local, |node| liveness.summary(node)))
+            });
+            let chosen = wide_hash(&(1, &set.shared.chosen));
             let (is_stuck, recoverability) = (Cell::new(false), bit(RECOVERABILITY));
             let violated = |state: &State| {
                 let violated = if is_stuck.get() { 0 } else { system.broken(state, recoverability) };
@@ -140,14 +150,14 @@ impl Inspector {
     }
 
     /// The properties of a step from `before`, whatever the states of the other servers.
-    fn step(&mut self, rows: &Rows<'_>, set: &StateSet, (before, server): (State, ServerId), step: &Step) {
+    fn step(&mut self, paxos: &Paxos<'_>, set: &StateSet, server: ServerId, step: &Taken) {
         let (me, action) = (usize::from(server.0), Some(Action::At(server, step.input)));
         let address = std::ptr::from_ref(step.result) as usize;
-        let known = self.reads_others.get(&(set.ghost.0.index, address));
+        let known = self.reads_others.get(&(set.shared.0.index, address));
         if known == Some(&false) {
             return;
         }
-        let guarded = set.messages.and(&rows.guarded[me]);
+        let (before, guarded) = (paxos.example_with(me, step.from), set.messages.and(&paxos.guarded[me]));
         let reads_others = Cell::new(false);
         let judge = |before: &State| {
             let peer = |other: ServerId| {
@@ -156,64 +166,54 @@ impl Inspector {
             };
             let in_flight = || {
                 reads_others.set(true);
-                guarded.indices().map(|index| rows.messages[index]).collect()
+                guarded.iter().map(|index| paxos.messages[index]).collect()
             };
-            rows.system.broken_by_step(before, (server, step.input, step.result), &peer, &in_flight)
+            paxos.system.broken_by_step(before, (server, step.input, step.result), &peer, &in_flight)
         };
         if known.is_none() {
             let properties = judge(&before);
-            self.reads_others.insert((set.ghost.0.index, address), reads_others.get());
+            self.reads_others.insert((set.shared.0.index, address), reads_others.get());
             if !reads_others.get() {
-                self.violations.extend((properties != 0).then_some(Violation {
-                    properties,
-                    nodes: before.nodes,
-                    action,
-                }));
-                return;
+                let violation = Violation { properties, nodes: before.nodes, action };
+                return self.violations.extend((properties != 0).then_some(violation));
             }
         }
-        let own = Projection { examples: Box::new([(0, before.nodes[me])]), hash: [0; 2] };
+        let own = Projection { examples: Box::new([(0, step.from)]), hash: [0; 2] };
         let peers =
-            rows.servers().map(|(at, _)| if at == me { &own } else { rows.sets[set.servers[at]].peers() });
-        self.each_new(peers, wide_hash(&(2, set.ghost.0.index, address, guarded)), &before, judge, action);
+            paxos.locals(set).zip(0..).map(|(it, at)| if at == me { &own } else { Projection::peers(it) });
+        self.each_new(peers, wide_hash(&(2, set.shared.0.index, address, guarded)), &before, judge, action);
     }
 
     /// The safety of the states to which a step beyond the bounds leads, whatever the states of the other servers.
-    fn beyond(
-        &mut self,
-        rows: &Rows<'_>,
-        set: &StateSet,
-        (before, server): (State, ServerId),
-        (step, ghost): (&Step, GhostRef),
-    ) {
+    fn beyond(&mut self, paxos: &Paxos<'_>, set: &StateSet, server: ServerId, &(step, ghost): &Beyond) {
         let (me, node) = (usize::from(server.0), step.result.node);
-        if ghost == set.ghost && node.facts == before.nodes[me].facts {
+        if ghost == set.shared && node.facts == step.from.facts {
             return;
         }
         let violated = |before: &State| {
             let mut after = State { ghost, ..*before };
             after.nodes[me] = node;
-            rows.system.broken_by_facts(&after)
+            paxos.system.broken_by_facts(&after)
         };
-        let own = Projection { examples: Box::new([(0, before.nodes[me])]), hash: [0; 2] };
+        let own = Projection { examples: Box::new([(0, step.from)]), hash: [0; 2] };
         let facts =
-            rows.servers().map(|(at, _)| if at == me { &own } else { rows.sets[set.servers[at]].facts() });
+            paxos.locals(set).zip(0..).map(|(it, at)| if at == me { &own } else { Projection::facts(it) });
         let seed = wide_hash(&(3, ghost.0.index, me, node.facts.0.index));
+        let before = paxos.example_with(me, step.from);
         self.each_new(facts, seed, &before, violated, Some(Action::At(server, step.input)));
     }
 
     /// The properties of ticks.
-    fn ticks(&mut self, expander: &mut Expander<'_>, set: &StateSet, example: [NodeRef; SERVERS_MAX]) {
-        let wanted = expander.rows().system.looked_for();
-        for (place, _) in expander.rows().servers() {
-            if !expander.refuses_tick(set.servers[place]) {
+    fn ticks(&mut self, paxos: &mut Paxos<'_>, set: &StateSet) {
+        let wanted = paxos.system.looked_for();
+        for (place, _) in paxos.servers() {
+            if !paxos.ticks.is_refused(set.machines[place]) {
                 continue;
             }
-            let advances = expander.advances(set.servers[place], false);
+            let advances = paxos.ticks.advances(set.machines[place], false);
             let refused = advances.iter().filter(|advance| advance.violates() & wanted != 0);
             self.violations.extend(refused.map(|advance| {
-                let mut nodes = example;
-                nodes[place] = advance.from;
+                let nodes = paxos.example_with(place, advance.from).nodes;
                 let tick = Tick { fast: u8::from(advance.fast) << place, fault: None };
                 Violation { properties: advance.violates(), nodes, action: Some(Action::Tick(tick)) }
             }));
@@ -251,20 +251,15 @@ impl Inspector {
 }
 
 /// Shows steps to the probes that look at another server, with each state of each other server.
-pub(super) fn probe_with_others(
-    system: &System,
-    expander: &Expander<'_>,
-    example: [NodeRef; SERVERS_MAX],
-    ghost: GhostRef,
-) {
-    let closures = &expander.closures;
-    for (server, closure) in system.servers().zip(closures) {
-        for step in &closure.probed {
-            let others = closures.iter().enumerate().filter(|&(at, _)| at != usize::from(server.0));
-            for (at, &node) in others.flat_map(|(at, other)| other.nodes.iter().map(move |node| (at, node))) {
-                let mut before = State { nodes: example, messages: MessageSet::default(), ghost };
-                (before.nodes[at], before.nodes[usize::from(server.0)]) = (node, closure.nodes[step.from]);
-                system.probe_step(&before, server, step.input, step.result);
+fn probe_with_others(Expander { protocol: paxos, closures, .. }: &Expander<'_>) {
+    for (place, server) in paxos.servers() {
+        for step in &paxos.noticed[place].probed {
+            let others = closures.iter().enumerate().filter(|&(at, _)| at != place);
+            for (at, &node) in others.flat_map(|(at, other)| other.states.iter().map(move |node| (at, node)))
+            {
+                let mut before = paxos.example_with(place, step.from);
+                before.nodes[at] = node;
+                paxos.system.probe_step(&before, server, step.input, step.result);
             }
         }
     }

@@ -10,7 +10,7 @@
 
 use spec::{Command, Incarnation, Membership, Phase, Role, ServerId, Slot, View};
 
-use super::{Network, Reason, Stuck};
+use super::{Network, Reason};
 use crate::scope::SERVERS_MAX;
 use crate::state::{FactsRef, Node};
 use crate::system::quorums::is_quorum;
@@ -224,18 +224,17 @@ impl Moment<'_> {
         };
         none(&|server| server.recovering, Reason::Recovering)?;
         let leader = each(asked).filter_map(|server| Some((self.at(server).leads?, server))).max();
-        let (view, leader) =
-            leader.filter(|(view, _)| view.epoch >= epoch).ok_or(Reason::Stuck(Stuck::NoLeader))?;
+        let (view, leader) = leader.filter(|(view, _)| view.epoch >= epoch).ok_or(Reason::NoLeader)?;
         let its = self.at(leader);
-        none(&|server| server.repairing, |server| Reason::Stuck(Stuck::MayNotVote(server)))?;
-        none(&|server| server.requests, |server| Reason::Stuck(Stuck::Waiting(server)))?;
+        none(&|server| server.repairing, Reason::MayNotVote)?;
+        none(&|server| server.requests, Reason::Waiting)?;
         none(&|server| server.reads, Reason::ReadWaits)?;
         let is_obeyed = each(asked & its.members).all(|server| self.at(server).promised <= view);
         if !(its.finished && is_obeyed && (!self.leases || its.doubts || its.facts.holder)) {
-            return Err(Reason::Stuck(Stuck::NoLeader));
+            return Err(Reason::NoLeader);
         }
         let lags = |server: &Standing| server.committed != its.committed || server.applied != its.committed;
-        none(&lags, |server| Reason::Stuck(Stuck::Behind(server)))?;
+        none(&lags, Reason::Behind)?;
         Ok(leader)
     }
 }

@@ -11,7 +11,7 @@ use spec::{ServerId, Slot};
 use super::safety::{self, AGREEMENT};
 use super::schedule::Given;
 use super::servers::{Servers, StateId};
-use super::{Liveness, Reason, Stuck};
+use super::{Liveness, Reason};
 use crate::state::{Choice, MessageRef, Node};
 use crate::step::Input;
 use crate::step::timers::{TIMERS, is_armed};
@@ -49,7 +49,7 @@ impl Shortener<'_> {
         let reason = match reason {
             Reason::Unsafe(_) | Reason::Panic(..) => reason,
             // A chosen value is also missing where another has taken its place.
-            Reason::Stuck(Stuck::Lost(_)) if self.liveness.checks(AGREEMENT) => Reason::Unsafe(AGREEMENT),
+            Reason::Lost(_) if self.liveness.checks(AGREEMENT) => Reason::Unsafe(AGREEMENT),
             _ => return None,
         };
         let (mut moves, mut now) = (Vec::new(), 0);

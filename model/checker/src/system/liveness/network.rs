@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use spec::{Config, ServerId};
+use spec::ServerId;
 
 /// The network condition throughout a schedule.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -25,12 +25,6 @@ pub enum Network {
 }
 
 impl Network {
-    /// All single faults of the founders; empty unless quorums of both phases survive the loss of any one of them.
-    pub fn with_one_fault(config: &Config) -> Vec<Self> {
-        let survives = config.phase1_quorum.max(config.phase2_quorum) < config.servers;
-        if survives { Self::faults(config.servers) } else { Vec::new() }
-    }
-
     /// All single faults of so many servers.
     pub(super) fn faults(servers: u8) -> Vec<Self> {
         let servers = || (0..servers).map(ServerId);
@@ -62,11 +56,6 @@ impl Network {
             Self::Cut { from, to } => (Some(from), Some(to)),
         };
         [one].into_iter().chain(other.map(Some))
-    }
-
-    /// Whether the server must recover under at least one choice of exemption.
-    pub fn asks_something_of(self, server: ServerId) -> bool {
-        self.excused().any(|excused| excused != Some(server))
     }
 }
 

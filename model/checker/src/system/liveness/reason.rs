@@ -2,14 +2,24 @@
 
 use spec::{ServerId, Slot};
 
-use super::Network;
-
 /// What goes wrong in a schedule.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 #[non_exhaustive]
 pub enum Reason {
-    /// One of the requirements that [`Stuck`] names.
-    Stuck(Stuck),
+    /// There is no leader that has finished its work (and holds the lease, if leases are on).
+    NoLeader,
+    /// A client waits for its answer.
+    Waiting(ServerId),
+    /// A server has not applied what another has.
+    Behind(ServerId),
+    /// A server with a damaged disk has not rejoined.
+    MayNotVote(ServerId),
+    /// A chosen value was lost, or never applied.
+    Lost(Slot),
+    /// The servers settled, but a new request was not served.
+    NoProgress,
+    /// A server stood for election with the pre-vote of one that is more than a window ahead of it.
+    LaggingCandidate(ServerId),
     /// A read waits at this server.
     ReadWaits(ServerId),
     /// The servers settle, but a new read is not served.
@@ -28,59 +38,7 @@ pub enum Reason {
     Panic(ServerId, &'static str),
 }
 
-impl Reason {
-    /// The nearest that [`Stuck`] has.
-    pub(super) fn as_stuck(self) -> Stuck {
-        match self {
-            Self::Stuck(stuck) => stuck,
-            Self::ReadWaits(server) => Stuck::Waiting(server),
-            Self::Recovering(server) => Stuck::MayNotVote(server),
-            Self::NoRead
-            | Self::Endless(_)
-            | Self::Grows(_)
-            | Self::Flood
-            | Self::Unsafe(_)
-            | Self::Panic(..) => Stuck::NoProgress,
-        }
-    }
-}
-
 impl std::fmt::Display for Reason {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::Stuck(stuck) => stuck.fmt(f),
-            Self::ReadWaits(server) => write!(f, "a read at server {server} still waits for its answer"),
-            Self::NoRead => write!(f, "a new read is not served"),
-            Self::Recovering(server) => write!(f, "server {server} does not finish recovering its lost disk"),
-            Self::Endless(server) => write!(f, "server {server} answers its own messages for ever"),
-            Self::Grows(server) => write!(f, "the state of server {server} grows without bound"),
-            Self::Flood => write!(f, "the messages in flight grow without bound"),
-            Self::Panic(server, panic) => write!(f, "server {server} has {panic}"),
-            Self::Unsafe(property) => write!(f, "'{property}' is violated"),
-        }
-    }
-}
-
-/// A requirement that stays unmet. [`Reason`] has more, and can grow.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub enum Stuck {
-    /// There is no leader that has finished its work (and holds the lease, if leases are on).
-    NoLeader,
-    /// A client waits for its answer.
-    Waiting(ServerId),
-    /// A server has not applied what another has.
-    Behind(ServerId),
-    /// A server with a damaged disk has not rejoined.
-    MayNotVote(ServerId),
-    /// A chosen value was lost, or never applied.
-    Lost(Slot),
-    /// The servers settled, but a new request was not served.
-    NoProgress,
-    /// A server stood for election with the pre-vote of one that is more than a window ahead of it.
-    LaggingCandidate(ServerId),
-}
-
-impl std::fmt::Display for Stuck {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::NoLeader => write!(f, "there is no leader that has finished all its slots"),
@@ -95,22 +53,14 @@ impl std::fmt::Display for Stuck {
                     "server {server} stands for election, though it lags far behind one that could answer at once"
                 )
             }
-        }
-    }
-}
-
-/// A failure to recover, and the network condition under which it occurred.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Amiss {
-    pub stuck: Stuck,
-    pub network: Network,
-}
-
-impl std::fmt::Display for Amiss {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self.network {
-            Network::Whole => self.stuck.fmt(f),
-            network => write!(f, "{}, if {network}", self.stuck),
+            Self::ReadWaits(server) => write!(f, "a read at server {server} still waits for its answer"),
+            Self::NoRead => write!(f, "a new read is not served"),
+            Self::Recovering(server) => write!(f, "server {server} does not finish recovering its lost disk"),
+            Self::Endless(server) => write!(f, "server {server} answers its own messages for ever"),
+            Self::Grows(server) => write!(f, "the state of server {server} grows without bound"),
+            Self::Flood => write!(f, "the messages in flight grow without bound"),
+            Self::Panic(server, panic) => write!(f, "server {server} has {panic}"),
+            Self::Unsafe(property) => write!(f, "'{property}' is violated"),
         }
     }
 }

@@ -20,7 +20,7 @@ use super::lasso::{Failure, Lasso, Recording};
 use super::safety::Settled;
 use super::schedule::{Conditions, LOAD_ACTED, Progress, Running, Schedule, Tables, link};
 use super::servers::{Servers, StateId};
-use super::{Liveness, Network, Reason, RecoveryTimes, Stuck};
+use super::{Liveness, Network, Reason, RecoveryTimes};
 use crate::scope::SERVERS_MAX;
 use crate::state::{Choice, NodeRef};
 use crate::step::Input;
@@ -243,7 +243,7 @@ impl Runner {
                 self.histories.all[success.settled as usize].lost(&state.liveness.scope, state.chosen)
         {
             state.kept = NOTHING;
-            return Err(Failure { conditions, reason: Reason::Stuck(Stuck::Lost(slot)) });
+            return Err(Failure { conditions, reason: Reason::Lost(slot) });
         }
         Ok(success)
     }
@@ -272,7 +272,7 @@ impl Runner {
             match schedule.progress()? {
                 Progress::NotPromised => break Success { takes: None, settled, used: 0 },
                 Progress::Done if time <= deadline => break Success { takes: Some(0), settled, used: 0 },
-                Progress::Done => return Err(Reason::Stuck(Stuck::NoProgress)),
+                Progress::Done => return Err(Reason::NoProgress),
                 Progress::Settled(leader) => settled = histories.place(&schedule.tables.servers, leader),
                 Progress::Unmet(_, reason) if !schedule.advance()? || schedule.now > deadline => {
                     return Err(reason);

@@ -15,7 +15,7 @@ use super::cache::mix;
 use super::goal::{Moment, Set, Verdict, bit, each};
 use super::safety::Pairs;
 use super::servers::{Mail, Servers, StateId, delay};
-use super::{Liveness, Network, Reason, Stuck};
+use super::{Liveness, Network, Reason};
 use crate::scope::SERVERS_MAX;
 use crate::state::Node;
 use crate::step::Input;
@@ -256,7 +256,7 @@ impl<'a> Schedule<'a> {
             each(asked & members).try_for_each(|server| self.request(server))?;
         }
         self.deliver()?;
-        let unserved = if has_written { Reason::NoRead } else { Reason::Stuck(Stuck::NoProgress) };
+        let unserved = if has_written { Reason::NoRead } else { Reason::NoProgress };
         Ok(if is_first { Progress::Settled(state) } else { Progress::Unmet(asked, unserved) })
     }
 
@@ -373,7 +373,7 @@ impl<'a> Schedule<'a> {
             return Err(wrong);
         }
         if stands && self.lags_behind_sender(server, input) {
-            return Err(Reason::Stuck(Stuck::LaggingCandidate(server)));
+            return Err(Reason::LaggingCandidate(server));
         }
         if changes_facts { self.check_safety(server) } else { Ok(()) }
     }

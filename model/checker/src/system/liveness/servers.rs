@@ -6,10 +6,10 @@ use std::ops::Range;
 
 use foldhash::HashMap;
 use spec::{Delivery, Effect, Message, ServerId, Slot, Timer};
+use state_sets::hash::{Wide, deep_size, wide_hash};
 
 use super::goal::Standing;
 use super::{Liveness, Reason};
-use crate::state::intern::{Wide, deep_size, wide_hash};
 use crate::state::{MessageRef, Node};
 use crate::step::timers::TIMERS;
 use crate::step::{Computed, Event, Input, answers};

@@ -1,14 +1,13 @@
 //! Subsumption: finds out whether a state set is covered by one that was expanded.
 //!
 //! Nothing in the network need ever be delivered, so more messages allow more runs and never fewer. A set is therefore *covered*
-//! by one with the same ghost that has all of its local states and all of its messages.
+//! by one with the same shared value that has all of its states and all of its messages.
 //!
-//! If a step only adds messages, and could have been taken before each local state of a set, the search takes it at once, because
-//! the result covers the set. Properties do not read the network. Two guards of refinement do, but extra messages only make them
-//! stricter; a test checks that no guard requires a message to be present.
+//! If a step only adds messages, and could have been taken before each state of a local set, the search takes it at once,
+//! because the result covers the set.
 
-use super::sets::{Sets, StateSet};
-use crate::scope::SERVERS_MAX;
+use crate::layout::{Array, Layout};
+use crate::sets::{Sets, StateSet};
 
 /// Up to so many members are searched one by one, without the index.
 const UNINDEXED_MAX: usize = 32;
@@ -18,15 +17,15 @@ const LOOKUPS_MAX: usize = 10;
 
 /// The expanded state sets of one part. The largest are expanded first, so hardly any covers an earlier one.
 #[derive(Default)]
-pub(super) struct Antichain {
-    members: Vec<Member>,
+pub struct Antichain<L: Layout> {
+    members: Vec<Member<L>>,
     /// For each message, the members that have it.
     index: Vec<Column>,
 }
 
-struct Member {
-    set: StateSet,
-    signatures: [u64; SERVERS_MAX],
+struct Member<L: Layout> {
+    set: StateSet<L>,
+    signatures: L::PerMachine<u64>,
 }
 
 /// Some members, as bits. Missing words are zero.
@@ -36,25 +35,25 @@ struct Column {
     count: u32,
 }
 
-impl Antichain {
+impl<L: Layout> Antichain<L> {
     /// Whether a member covers this set.
-    pub(super) fn covers(&self, sets: &Sets, set: &StateSet) -> bool {
+    pub fn covers(&self, sets: &Sets<L>, set: &StateSet<L>) -> bool {
         self.finds(sets, set, false)
     }
 
     /// Whether a member other than this set covers it.
-    pub(super) fn covers_strictly(&self, sets: &Sets, set: &StateSet) -> bool {
+    pub fn covers_strictly(&self, sets: &Sets<L>, set: &StateSet<L>) -> bool {
         self.finds(sets, set, true)
     }
 
-    fn finds(&self, sets: &Sets, set: &StateSet, strictly: bool) -> bool {
+    fn finds(&self, sets: &Sets<L>, set: &StateSet<L>, strictly: bool) -> bool {
         let small = Member::of(sets, set);
-        let covers = |large: &Member| large.covers(sets, &small) && !(strictly && large.set == *set);
+        let covers = |large: &Member<L>| large.covers(sets, &small) && !(strictly && large.set == *set);
         if self.members.len() <= UNINDEXED_MAX || set.messages.is_empty() {
             return self.members.iter().any(covers);
         }
         let mut rarest: [Option<&Column>; LOOKUPS_MAX] = [None; LOOKUPS_MAX];
-        for message in set.messages.indices() {
+        for message in set.messages.iter() {
             let Some(column) = self.index.get(message).filter(|column| column.count > 0) else {
                 return false;
             };
@@ -85,7 +84,7 @@ impl Antichain {
     }
 
     /// Adds a set that no member covers.
-    pub(super) fn insert(&mut self, sets: &Sets, set: &StateSet) {
+    pub fn insert(&mut self, sets: &Sets<L>, set: &StateSet<L>) {
         self.members.push(Member::of(sets, set));
         let count = self.members.len();
         let unindexed = match count.cmp(&(UNINDEXED_MAX + 1)) {
@@ -94,7 +93,7 @@ impl Antichain {
             std::cmp::Ordering::Greater => count - 1..count,
         };
         for at in unindexed {
-            for message in self.members[at].set.messages.indices() {
+            for message in self.members[at].set.messages.iter() {
                 self.index.resize(self.index.len().max(message + 1), Column::default());
                 let column = &mut self.index[message];
                 column.bits.resize(at / 64 + 1, 0);
@@ -104,29 +103,26 @@ impl Antichain {
         }
     }
 
-    pub(super) fn sets(&self) -> impl Iterator<Item = StateSet> {
-        self.members.iter().map(|member| member.set)
-    }
-
-    pub(super) fn len(&self) -> usize {
-        self.members.len()
+    pub fn sets(&self) -> impl ExactSizeIterator<Item = &StateSet<L>> {
+        self.members.iter().map(|member| &member.set)
     }
 }
 
-impl Member {
-    fn of(sets: &Sets, set: &StateSet) -> Self {
-        Self { set: *set, signatures: set.servers.map(|id| sets[id].signature) }
+impl<L: Layout> Member<L> {
+    fn of(sets: &Sets<L>, set: &StateSet<L>) -> Self {
+        let (mut signatures, ids) = (L::PerMachine::<u64>::default(), set.machines.as_ref());
+        signatures.set_len(ids.len());
+        signatures.as_mut().iter_mut().zip(ids).for_each(|(signature, &id)| *signature = sets[id].signature);
+        Self { set: set.clone(), signatures }
     }
 
     #[inline]
-    fn covers(&self, sets: &Sets, small: &Self) -> bool {
-        let mut missing = 0;
-        for place in 0..SERVERS_MAX {
-            missing |= small.signatures[place] & !self.signatures[place];
-        }
-        missing == 0
-            && small.set.ghost == self.set.ghost
+    fn covers(&self, sets: &Sets<L>, small: &Self) -> bool {
+        let (own, theirs) = (self.signatures.as_ref(), small.signatures.as_ref());
+        let (own_ids, their_ids) = (self.set.machines.as_ref(), small.set.machines.as_ref());
+        (0..own.len()).fold(0, |missing, at| missing | (theirs[at] & !own[at])) == 0
+            && small.set.shared == self.set.shared
             && small.set.messages.is_subset(&self.set.messages)
-            && (0..SERVERS_MAX).all(|place| sets.is_subset(small.set.servers[place], self.set.servers[place]))
+            && (0..own_ids.len()).all(|at| sets.is_subset(their_ids[at], own_ids[at]))
     }
 }
