@@ -58,7 +58,7 @@ pub struct Options {
     pub max_bytes: usize,
     /// The search stops after so long: ten minutes by default.
     pub timeout: Duration,
-    /// A plain search of so many steps comes first: 2,000 by default. It finds shortest runs, and tests who reads the network.
+    /// A plain search of so many steps comes first: 2,000 by default. It tests who reads the network.
     pub plain_steps: usize,
     /// Is called every two seconds. By default it prints a line to standard error.
     pub on_progress: fn(Progress),

@@ -19,7 +19,7 @@ pub(super) fn shows<M: Model>(model: &M, property: &Property<M>, state: &M::Stat
     (property.condition)(model, state) == (property.expectation == Expectation::Sometimes)
 }
 
-/// Searches breadth first for so many steps, and adds a shortest run for each property that lacks a run.
+/// Searches breadth first for so many steps, and adds the runs that it finds to `runs`.
 ///
 /// # Errors
 /// If a property or the boundary says something else of a state without its network.
