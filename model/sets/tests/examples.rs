@@ -14,13 +14,19 @@ use state_sets::actor::Checkable;
 use state_sets::{Options, check};
 use stateright::actor::ActorModel;
 
-use crate::oracle::{assert_shows, compare, only_sets};
+use crate::oracle::{assert_shows, compare, only_sets, reachable};
+
+fn assert_both_pass<A: Checkable + Clone + Send + 'static, C: Clone + Send + Sync + 'static>(
+    model: &ActorModel<A, C>,
+) {
+    compare(model, &reachable(model, usize::MAX).unwrap()).assert_properties();
+}
 
 #[test]
 fn state_sets_and_stateright_agree_on_the_examples() {
-    compare(&flexible_paxos::model(4, 2, false), usize::MAX).unwrap().assert_properties();
-    compare(&raft_election::model(3, 2, false), usize::MAX).unwrap().assert_properties();
-    compare(&quorum_register::model(1, 2, false), usize::MAX).unwrap().assert_properties();
+    assert_both_pass(&flexible_paxos::model(4, 2, false));
+    assert_both_pass(&raft_election::model(3, 2, false));
+    assert_both_pass(&quorum_register::model(1, 2, false));
 }
 
 /// The steps of the counterexample to the first property.

@@ -15,7 +15,7 @@ pub(crate) fn only_sets() -> Options {
 }
 
 /// All that a state says of the actors. stateright's own hash does not tell which actor has a timer or a choice.
-fn combination<A: Checkable>(whole: &ActorModelState<A>) -> Wide {
+pub(crate) fn combination<A: Checkable>(whole: &ActorModelState<A>) -> Wide {
     let timers: Vec<_> =
         whole.timers_set.iter().zip(&whole.random_choices).map(|own| wide_hash(&own)).collect();
     wide_hash(&(&whole.actor_states, timers, &whole.crashed, &whole.actor_storages))
@@ -26,9 +26,8 @@ thread_local! {
     static SHOWN: RefCell<HashSet<Wide>> = RefCell::default();
 }
 
-/// Asserts that both checkers reach the same combinations and verdicts, and that each run replays. Returns the verdict of state
-/// sets, unless stateright takes more than so many steps.
-pub(crate) fn compare<A, C>(model: &ActorModel<A, C>, steps_max: usize) -> Option<Verdict<A, C>>
+/// Asserts that both checkers reach the same combinations and verdicts, and that each run replays. `states` are the [`reachable`] ones.
+pub(crate) fn compare<A, C>(model: &ActorModel<A, C>, states: &[ActorModelState<A>]) -> Verdict<A, C>
 where
     A: Checkable + Clone + Send + 'static,
     C: Clone + Send + Sync + 'static,
@@ -38,7 +37,6 @@ where
         SHOWN.with_borrow_mut(|shown| shown.insert(combination(whole)));
         true
     });
-    let states = reachable(&model, steps_max)?;
     let expected: HashSet<_> = states.iter().map(combination).collect();
     SHOWN.take();
     let verdict = state_sets::check(model.clone(), only_sets()).unwrap();
@@ -59,11 +57,14 @@ where
             plain.discovery(property.name).is_some() == is_shown || plain.unique_state_count() < states.len()
         );
     }
-    Some(verdict)
+    verdict
 }
 
-/// The states that the model's own steps reach.
-fn reachable<A: Checkable, C>(model: &ActorModel<A, C>, mut steps: usize) -> Option<Vec<ActorModelState<A>>> {
+/// The states that the model's own steps reach, unless that takes more than so many.
+pub(crate) fn reachable<A: Checkable, C>(
+    model: &ActorModel<A, C>,
+    mut steps: usize,
+) -> Option<Vec<ActorModelState<A>>> {
     let (mut open, mut seen, mut states) = (model.init_states(), HashSet::new(), Vec::new());
     while let Some(whole) = open.pop() {
         if Model::within_boundary(model, &whole)

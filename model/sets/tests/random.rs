@@ -5,13 +5,18 @@ use std::cell::Cell;
 
 use proptest::collection::vec;
 use proptest::prelude::*;
+use proptest::sample::Index;
 use proptest::test_runner::{RngSeed, TestRunner};
+use state_sets::hash::Wide;
 use stateright::Expectation;
 use stateright::actor::{Actor, ActorModel, Envelope, Id, LossyNetwork, Network, Out, model_timeout};
 
-use crate::oracle::compare;
+use crate::oracle::{combination, compare, reachable};
 
-const STATES: u8 = 5;
+/// Larger models are drawn again.
+const ORACLE_STEPS_MAX: usize = 3_000;
+const CASES: u32 = 2_000;
+const STATES: u8 = 6;
 const MESSAGES: u8 = 3;
 /// The messages, the timer, and two random values.
 const CAUSES: u8 = MESSAGES + 3;
@@ -32,6 +37,7 @@ type Reaction = (Option<u8>, Vec<Command>);
 #[derive(Clone, Debug)]
 struct Table {
     actors: usize,
+    has_cycles: bool,
     start: Vec<Command>,
     /// By state and cause.
     reactions: Vec<Option<Reaction>>,
@@ -40,7 +46,10 @@ struct Table {
 impl Table {
     fn react(&self, id: Id, state: &mut Cow<'_, u8>, cause: u8, out: &mut Out<Self>) {
         if let Some((next, commands)) = &self.reactions[usize::from(**state * CAUSES + cause)] {
-            next.inspect(|&next| *state = Cow::Owned(next));
+            // Mostly upwards, as in real protocols. Otherwise silent steps would soon reach every state.
+            if let Some(next) = next.filter(|&next| next > **state || self.has_cycles) {
+                *state = Cow::Owned(next);
+            }
             self.perform(id, **state, commands, out);
         }
     }
@@ -90,6 +99,8 @@ impl Actor for Table {
 struct Goals {
     highest: Vec<u8>,
     wanted: Vec<u8>,
+    /// A combination that some run reaches.
+    reached: Wide,
 }
 
 #[derive(Clone, Debug)]
@@ -111,15 +122,21 @@ fn case() -> impl Strategy<Value = Case> {
             1 => Just(Command::Save),
         ];
         let reaction = prop::option::weighted(
-            0.5,
-            (prop::option::weighted(0.75, 0..STATES), vec(command.clone(), 0..2)),
+            0.55,
+            (prop::option::weighted(0.7, 1..STATES), vec(command.clone(), 0..2)),
         );
-        let table = (vec(command, 1..3), vec(reaction, usize::from(STATES * CAUSES)))
-            .prop_map(move |(start, reactions)| Table { actors, start, reactions });
+        let table =
+            (prop::bool::weighted(0.25), vec(command, 1..4), vec(reaction, usize::from(STATES * CAUSES)))
+                .prop_map(move |(has_cycles, start, reactions)| Table {
+                    actors,
+                    has_cycles,
+                    start,
+                    reactions,
+                });
         let goals = (vec(STATES - 2..STATES, actors), vec(0..STATES, actors))
-            .prop_map(|(highest, wanted)| Goals { highest, wanted });
-        let crashes = prop_oneof![3 => Just(0), 1 => 1..=2_usize];
-        (vec(table, actors), goals, crashes, prop::bool::weighted(0.15), prop::option::of(0..MESSAGES))
+            .prop_map(|(highest, wanted)| Goals { highest, wanted, reached: [0; 2] });
+        let crashes = prop_oneof![6 => Just(0), 2 => Just(1), 1 => Just(2)];
+        (vec(table, actors), goals, crashes, prop::bool::weighted(0.1), prop::option::of(0..MESSAGES))
             .prop_map(|(tables, goals, max_crashes, is_lossy, first_message)| Case {
                 tables,
                 goals,
@@ -146,29 +163,30 @@ fn model(case: &Case) -> ActorModel<Table, Goals> {
         .property(Expectation::Sometimes, "all have moved", |_, whole| {
             whole.actor_states.iter().all(|state| **state > 0)
         })
-        .property(Expectation::Sometimes, "one is down after another has saved", |_, whole| {
-            whole.crashed[0] && whole.actor_storages[1].is_some_and(|stored| stored > 0)
-        })
+        .property(Expectation::Sometimes, "reached", |model, whole| combination(whole) == model.cfg.reached)
 }
 
 #[test]
 fn state_sets_and_stateright_agree_on_random_actors() {
     let config = ProptestConfig {
-        cases: 600,
+        cases: CASES,
         rng_seed: RngSeed::Fixed(151),
-        max_shrink_iters: 300,
+        max_global_rejects: CASES,
         failure_persistence: None,
         ..ProptestConfig::default()
     };
-    let found = [0; 3].map(Cell::new);
-    let agree = |case: Case| {
-        let verdict =
-            compare(&model(&case), 5_000).ok_or(TestCaseError::reject("too large for the oracle"))?;
-        for (count, property) in found.iter().zip(&verdict.model.properties) {
-            count.update(|count| count + usize::from(verdict.discovery(property.name).unwrap().is_some()));
+    let found = [0; 2].map(Cell::new);
+    let agree = |(case, goal): (Case, Index)| {
+        let mut model = model(&case);
+        let states = reachable(&model, ORACLE_STEPS_MAX).ok_or(TestCaseError::reject("too large"))?;
+        model.cfg.reached = combination(goal.get(&states));
+        let verdict = compare(&model, &states);
+        for (count, property) in found.iter().zip(&model.properties) {
+            count.update(|count| count + u32::from(verdict.discovery(property.name).unwrap().is_some()));
         }
         Ok(())
     };
-    TestRunner::new(config).run(&case(), agree).unwrap();
-    assert!(found.iter().all(|count| (1..500).contains(&count.get())), "each verdict must occur: {found:?}");
+    TestRunner::new(config).run(&(case(), any::<Index>()), agree).unwrap();
+    let is_mixed = |count: &Cell<u32>| (CASES / 20..CASES / 2).contains(&count.get());
+    assert!(found.iter().all(is_mixed), "each verdict must be common: {found:?}");
 }
