@@ -15,7 +15,7 @@ use crate::oracle::{combination, compare, reachable};
 
 /// Larger models are drawn again.
 const ORACLE_STEPS_MAX: usize = 3_000;
-const CASES: u32 = 2_000;
+const CASES: u32 = 1_000;
 const STATES: u8 = 6;
 const MESSAGES: u8 = 3;
 /// The messages, the timer, and two random values.

@@ -46,10 +46,10 @@ pub fn sender_says(sender: &Node, envelope: &Envelope, compacts: bool) -> Says {
     }
 }
 
-/// The receiver's verdict.
+/// The receiver's verdict. What it asks the rules is no step, and does not count as exercised.
 pub fn receiver_says(receiver: &Node, envelope: &Envelope) -> Says {
     let promised = receiver.durable.promised;
-    let rules = receiver.replica.rules();
+    let rules = receiver.replica.rules().0;
     let later = |view: &View| View { number: view.number + 1, ..*view };
     match &envelope.message {
         // Below the durable promise it can only be rejected (F2), and the rejection is ignored (F1). Or the view is already
