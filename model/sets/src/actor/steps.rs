@@ -9,6 +9,8 @@ use crate::protocol::{PartId, Protocol, Set, Step};
 
 /// About what a thread's tables take for a state or for a step.
 const ENTRY_BYTES: usize = 250;
+/// Enough parts for the threads. Many more would each hold one set, and slow the agenda.
+const PARTS_PER_SUM: u64 = 32;
 
 /// One thread's view of a model.
 pub(super) struct Steps<'a, A: Checkable, C, H: History> {
@@ -87,7 +89,7 @@ impl<'a, A: Checkable, C, H: History> Protocol for Steps<'a, A, C, H> {
     fn part(&mut self, set: &Set<Self>) -> PartId {
         let oldest = set.machines.iter().map(|&id| u64::from(self.composer.check.search.sets[id].states[0]));
         let hash = oldest.clone().fold(0, |hash, state| crate::hash::fingerprint(&(hash, state)));
-        PartId { rank: 0, key: oldest.sum::<u64>() << 32 | hash >> 32 }
+        PartId { rank: 0, key: oldest.sum::<u64>() * PARTS_PER_SUM + hash % PARTS_PER_SUM }
     }
 
     fn gives_up(&self, _: usize) -> bool {
