@@ -2,7 +2,7 @@
 
 use std::hint::black_box;
 
-use leasehold_engine::payload::Payload;
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_transport::datagram::{Packer, Unpacker};
 use leasehold_transport::{DATAGRAM_BYTES_DEFAULT, Origin, Received, Sender, decode};
 use spec::{Message, ServerId, Slot, View};

@@ -13,8 +13,8 @@
 
 mod disk;
 mod harness;
+mod platform;
 mod primitives;
-mod system;
 
 use std::io::Write;
 

@@ -14,7 +14,7 @@ use std::process::{Command, ExitCode, Stdio};
 use benches::datagrams::{accept, datagrams_of, pack, packer, propose, unpack, unpacker};
 use benches::steps::{self, Server};
 use benches::{limits, sessions};
-use leasehold_engine::payload::Payload;
+use leasehold_engine::handlers::payload::Payload;
 use spec::Message;
 
 /// Repetitions of the shorter and of the longer run.

@@ -5,7 +5,7 @@ pub mod limits;
 pub mod sessions;
 pub mod steps;
 
-use leasehold_engine::payload::Payload;
+use leasehold_engine::handlers::payload::Payload;
 use spec::{Command, SessionId, Slot, Update};
 
 /// The size of every update's value, in bytes.

@@ -5,7 +5,7 @@ use std::io::Write;
 use std::net::{SocketAddr, UdpSocket};
 use std::os::unix::fs::FileExt;
 
-use crate::{disk, system};
+use crate::{disk, platform};
 
 pub(crate) const BLOCK_BYTES: usize = 4096;
 /// The length of the file that is overwritten, in blocks.
@@ -33,7 +33,7 @@ pub(crate) fn overwrites() -> impl FnMut() {
 
 /// Calls `measure` for each placement of two threads, with its name and a function that makes one round trip between them.
 pub(crate) fn for_each_round_trip(mut measure: impl FnMut(&str, &mut dyn FnMut())) {
-    system::for_each_placement(|placement, spawn| {
+    platform::for_each_placement(|placement, spawn| {
         let (near, far) = (socket(), socket());
         connect(&near, &far);
         connect(&far, &near);

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use leasehold_engine::payload::Payload;
+use leasehold_engine::handlers::payload::Payload;
 use spec::{
     Command, Config, Durable, Effect, Effects, Input, LocalTime, Message, Paxos, Replica, ServerId, Slot,
     Span, Update, View,

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use criterion::{BenchmarkId, Throughput};
 use leasehold_engine::state_machine::StateMachine;
-use leasehold_engine::status::Standing;
+use leasehold_engine::wire::status::Standing;
 use leasehold_node::config::NodeConfig;
 use leasehold_node::data;
 use leasehold_node::exit::Failure;

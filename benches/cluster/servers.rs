@@ -7,7 +7,7 @@ use std::sync::{Mutex, MutexGuard, Once, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use leasehold_engine::status::{Standing, Status};
+use leasehold_engine::wire::status::{Standing, Status};
 use leasehold_node::exit::{Exit, Failure};
 use leasehold_store::client::{Destination, poll_status};
 use leasehold_testbed::testbed::{LocalServers, free_addresses};

@@ -28,9 +28,9 @@ hidden=$(git grep 'doc(hidden)' -- '*.rs' | wc -l)
 ! git grep -n '#\[deprecated' -- '*.rs' || fail "delete these, and put the upgrade step into the changelog"
 ! git grep -n '#\[test\]' -- model/src model/checker/src || fail "these tests never run (model/Cargo.toml): they belong to model/tests"
 # Up to its tests, no other file asks which system it is built for.
-asking=$(git ls-files -z -- '*.rs' ':!*system.rs' ':!*tests*' |
+asking=$(git ls-files -z -- '*.rs' ':!*platform.rs' ':!*tests*' |
     xargs -0 awk '/cfg\(test\)/ { nextfile } /cfg.*(target_os|unix|windows|leasehold_portable)/ { print FILENAME ":" FNR }')
-[[ -z $asking ]] || fail "what differs between systems belongs to the crate's module \`system\`:"$'\n'"$asking"
+[[ -z $asking ]] || fail "what differs between systems belongs to the crate's module \`platform\`:"$'\n'"$asking"
 
 metadata=$(mktemp)
 trap 'rm -f "$metadata"' EXIT

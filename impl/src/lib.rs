@@ -104,9 +104,10 @@
 #![warn(missing_docs)]
 
 #[doc(inline)]
-pub use leasehold_engine::error::{Error, ErrorKind};
+pub use leasehold_engine::state_machine;
 #[doc(inline)]
-pub use leasehold_engine::{state_machine, status};
+pub use leasehold_engine::support::error::{Error, ErrorKind};
+pub use leasehold_engine::wire::status;
 #[doc(inline)]
 pub use leasehold_node::{backup, data, merged};
 #[doc(inline)]

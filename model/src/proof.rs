@@ -1,7 +1,7 @@
 //! The proof for every size: a small abstract machine, inductive invariants of it, and a solver that shows that every
 //! action keeps them, whatever the number of servers, views, slots and quorums.
 //!
-//! [`obligation`] lists the proof obligations of a [machine](crate::machine); [`query`] builds a [`solver`] query for each;
+//! [`obligation`] lists the proof obligations of a [machine](crate::refinement::machine); [`query`] builds a [`solver`] query for each;
 //! [`prove`](prove::prove) runs them all. [`words`] describes a finite [`counterexample`]; [`report`] formats the output.
 
 pub mod counterexample;

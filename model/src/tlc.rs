@@ -11,8 +11,8 @@ use std::fmt::Write;
 
 use spec::{Phase, Rules, ServerId, ServerSet};
 
+use crate::properties::{PROPERTIES, RECOVERABILITY};
 use crate::scope::{Reductions, Scope};
-use crate::system::properties::{PROPERTIES, RECOVERABILITY};
 use crate::variants::Variant;
 
 /// A scope that TLC explores too.

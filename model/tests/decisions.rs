@@ -1,6 +1,6 @@
 //! The models of the handlers that decide which state is right.
 
-use model_checker::decisions::{DECISIONS, Task};
+use model_checker::integrity::{DECISIONS, Task};
 
 #[needs::long]
 #[test]

@@ -4,10 +4,10 @@ use std::fmt::Write;
 
 use crate::pages;
 use crate::pages::part;
+use model::properties::PROPERTIES;
+use model::properties::probes::LIMITS;
 use model::scope::generated::{self, Coverage};
 use model::scope::{self, FEATURES, SCOPES, Scope};
-use model::system::probes::LIMITS;
-use model::system::properties::PROPERTIES;
 use model::tell::violations::called;
 
 fn path(file: &str) -> String {

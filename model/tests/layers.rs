@@ -13,21 +13,37 @@ struct Package {
     layers: &'static [&'static [&'static str]],
 }
 
-const PACKAGES: &[Package] = &[SETS, CHECKER, DISTRIBUTED, MODEL, TRANSPORT, BENCHES];
+const PACKAGES: &[Package] = &[SETS, CHECKER, DISTRIBUTED, MODEL, ENGINE, TRANSPORT, BENCHES];
 
 /// The cluster's crates. Cargo keeps the layers between them.
-const CLUSTER: &[&str] =
-    &["src", "cli/src", "engine/src", "store/src", "node/src", "testbed/src", "testkit/src"];
+const CLUSTER: &[&str] = &["src", "cli/src", "store/src", "node/src", "testbed/src", "testkit/src"];
 
 const TRANSPORT: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/transport/src"),
     roots: &["crate"],
     layers: &[
-        &["encode", "system"],
+        &["encode", "platform"],
         &["datagram", "network"],
         &["secure"],
         &["socket"],
         &["paced"],
+        &["lib"],
+    ],
+};
+
+const ENGINE: Package = Package {
+    source: concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/engine/src"),
+    roots: &["crate"],
+    layers: &[
+        &["support"],
+        &["handlers"],
+        &["state_machine"],
+        &["wire"],
+        &["telemetry"],
+        &["storage"],
+        &["trace"],
+        &["host"],
+        &["server"],
         &["lib"],
     ],
 };
@@ -59,15 +75,18 @@ const CHECKER: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/checker/src"),
     roots: &["crate"],
     layers: &[
-        &["random", "shorten", "sort"],
-        &["machine", "scope"],
+        &["support"],
+        &["scope"],
         &["variants"],
         &["state"],
         &["step"],
+        &["progress"],
+        &["properties"],
+        &["refinement"],
         &["system"],
-        &["paxos_model", "sampled"],
+        &["sample"],
         &["search"],
-        &["decisions"],
+        &["integrity"],
         &["ask"],
         &["lib"],
     ],
@@ -77,7 +96,7 @@ const DISTRIBUTED: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/distributed/src"),
     roots: &["crate"],
     layers: &[
-        &["error", "status", "system"],
+        &["error", "platform", "status"],
         &["connection", "file", "hosts", "identity"],
         &["exchange", "mesh"],
         &["checkpoint"],
@@ -93,7 +112,7 @@ const MODEL: Package = Package {
     layers: &[&["exit"], &["groups", "proof"], &["tell"], &["simulate", "tlc"], &["cmd"], &["lib", "main"]],
 };
 
-/// A module path, such as `system::refinement`; each file is one module.
+/// A module path, such as `system::observer`; each file is one module.
 type Module = Vec<String>;
 /// Each module's dependencies.
 type Graph = BTreeMap<Module, BTreeSet<Module>>;

@@ -2,13 +2,13 @@
 
 use std::collections::{HashSet, VecDeque};
 
+use model::properties::probes::{self, FEATURES, LIMITS, PROBES, Witness};
 use model::scope::{Reductions, Scope};
 use model::state::intern::Interner;
 use model::state::{Envelope, State};
 use model::step::{Input, Stepper};
 use model::system::System;
 use model::system::memory::Memory;
-use model::system::probes::{self, FEATURES, LIMITS, PROBES, Witness};
 use model::variants::Variant;
 use serde_json::{Map, Value};
 use spec::{Command, Message, ServerId, Slot};

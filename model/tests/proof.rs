@@ -6,15 +6,15 @@ use std::time::Duration;
 
 use crate::pages;
 use model::exit::Exit;
-use model::machine::ast::Machine;
-use model::machine::read::read;
-use model::machine::without::Part;
-use model::machine::{SOURCES, machines};
 use model::proof::necessity::Necessity;
 use model::proof::obligation::obligations;
 use model::proof::prove::{Progress, Settings, Verdict, prove};
 use model::proof::solver::{Kind, Solver, missing};
 use model::proof::words::words;
+use model::refinement::machine::ast::Machine;
+use model::refinement::machine::read::read;
+use model::refinement::machine::without::Part;
+use model::refinement::machine::{SOURCES, machines};
 
 const FIXTURE: &str = crate::prover::PAXOS;
 const PROOF: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../spec/proof");

@@ -4,13 +4,13 @@ use std::assert_matches;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
-use model::machine::ast::{Machine, Sort};
-use model::machine::read::read;
-use model::machine::sexpr::{self, Form, Position};
 use model::proof::counterexample::Value;
 use model::proof::obligation::{Hypotheses, Obligation, obligations};
 use model::proof::query::{finite, query};
 use model::proof::solver::{Answer, Budget, Kind, Solver};
+use model::refinement::machine::ast::{Machine, Sort};
+use model::refinement::machine::read::read;
+use model::refinement::machine::sexpr::{self, Form, Position};
 
 pub(crate) const PAXOS: &str = include_str!("prover/paxos.machine");
 

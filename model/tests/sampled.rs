@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::sample::timed::timed_scope;
 use model::simulate::timed;
-use model::system::timed::timed_scope;
-use model_checker::random::Random;
+use model_checker::support::random::Random;
 
 use crate::stability::model;
 
@@ -202,7 +202,8 @@ fn shortening_makes_no_attempt_after_its_budget_and_keeps_what_it_has_gained() {
         attempts.set(attempts.get() + 1);
         items.contains(&999).then(|| items.to_vec())
     };
-    let best = model_checker::shorten::shorten_while((0..1_000).collect(), attempt, || attempts.get() < 2);
+    let best =
+        model_checker::support::shorten::shorten_while((0..1_000).collect(), attempt, || attempts.get() < 2);
     assert_eq!((attempts.get(), best), (2, (500..1_000).collect()));
 }
 

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use model::exit::{Exit, Failure};
+use model::properties::PROPERTIES;
 use model::scope::{self, OutOfBound, Reductions, SHORT_CLOCKS, Scope};
 use model::search::{self, Method, Progress, Request};
 use model::state::State;
 use model::system::System;
-use model::system::properties::PROPERTIES;
 use model::tell::act::Act;
 use model::tell::replay::{perform, replay};
 use model::tell::saved::{Error, Saved};

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::exit::Exit;
+use model::properties::{REFINEMENT, place, skip_properties};
 use model::scope::{self, Reductions, generated, harm_scopes};
 use model::search::{self, Engine, Method, Progress, Request};
 use model::system::System;
-use model::system::properties::{REFINEMENT, place, skip_properties};
 use model::tell::report;
 use model::variants::{self, Variant};
 use serde_json::json;

@@ -4,9 +4,9 @@ use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
 use model::exit::Exit;
-use model::machine::read::read;
 use model::proof::necessity::Necessity;
 use model::proof::solver::{Kind, Solver};
+use model::refinement::machine::read::read;
 
 pub(crate) fn model(line: &str) -> (Option<i32>, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_model")).args(line.split_whitespace()).output().unwrap();

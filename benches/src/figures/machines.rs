@@ -9,8 +9,8 @@ use std::ops::Range;
 use std::time::Duration;
 
 use hdrhistogram::Histogram;
-use leasehold_engine::clock::millis;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::support::rng::Rng;
 use spec::merge::{Cuts, Merge, Turns};
 use spec::shard::GroupId;
 use spec::{

@@ -28,7 +28,7 @@ use serde::{Deserialize, Serialize};
 use spec::{Command, Config, Durable, Input, LocalTime, Message, Record, ServerId, Slot, Span, Timer};
 
 use crate::handlers::Replica;
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 use deeds::Deeds;
 pub use files::Memory;
 pub use files::{Directory, Out, Unreadable};
@@ -45,7 +45,7 @@ pub struct Origin {
     pub cluster: u64,
     /// The server.
     pub server: ServerId,
-    /// The server's generation, as given by [`Generation::number`](crate::generation::Generation::number).
+    /// The server's generation, as given by [`Generation::number`](crate::wire::generation::Generation::number).
     pub generation: u64,
 }
 

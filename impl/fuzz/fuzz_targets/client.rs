@@ -4,7 +4,7 @@
 use fuzz::round_trip;
 use leasehold::kv::{Change, Question, Reply, Store};
 use leasehold::state_machine::StateMachine;
-use leasehold_engine::wire::{Request, Response};
+use leasehold_engine::wire::client_message::{Request, Response};
 use libfuzzer_sys::fuzz_target;
 use spec::Slot;
 

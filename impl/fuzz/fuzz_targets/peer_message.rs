@@ -1,7 +1,7 @@
 //! Fuzzes messages between servers.
 #![no_main]
 
-use leasehold_engine::peer_message::PeerMessage;
+use leasehold_engine::wire::peer_message::PeerMessage;
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|data: &[u8]| {

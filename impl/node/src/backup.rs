@@ -16,9 +16,9 @@ mod source;
 use std::any::TypeId;
 use std::path::{Path, PathBuf};
 
-use leasehold_engine::error::Error;
 use leasehold_engine::state_machine::{Frozen, StateMachine};
 use leasehold_engine::storage::wal::{Backup, Seed};
+use leasehold_engine::support::error::Error;
 use leasehold_store::kv::GROUPS_MAX;
 use spec::Slot;
 use spec::internal::lineage;

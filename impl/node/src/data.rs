@@ -12,12 +12,12 @@ use std::path::PathBuf;
 use std::thread;
 use std::time::{Duration, UNIX_EPOCH};
 
-use leasehold_engine::error::{Error, ErrorKind};
-use leasehold_engine::generation::Generation;
-use leasehold_engine::rng::Rng;
 use leasehold_engine::storage::wal::{
     self, Log, LogError, change_trusts, create_with_trust, examine, noted_trusts,
 };
+use leasehold_engine::support::error::{Error, ErrorKind};
+use leasehold_engine::support::rng::Rng;
+use leasehold_engine::wire::generation::Generation;
 use spec::{Incarnation, ServerId};
 
 use crate::config::NodeConfig;

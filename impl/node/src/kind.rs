@@ -10,9 +10,9 @@ use std::any::TypeId;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 
-use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::storage::wal::{Identity, LogError, read_log, read_note, write_note};
+use leasehold_engine::support::error::{Error, ErrorKind};
 use leasehold_store::kv::{self, Store};
 
 use evidence::Evidence;

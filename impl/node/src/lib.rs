@@ -17,11 +17,12 @@ mod kind;
 mod memory;
 pub mod merged;
 pub mod node;
+pub mod platform;
 pub mod refound;
-pub mod system;
 
-pub use leasehold_engine::error::{Error, ErrorKind};
-pub use leasehold_engine::{state_machine, state_machine::StateMachine, status};
+pub use leasehold_engine::state_machine::{self, StateMachine};
+pub use leasehold_engine::support::error::{Error, ErrorKind};
+pub use leasehold_engine::wire::status;
 pub use leasehold_store::{admin, client, client::Client, kv, kv::Store, pending};
 pub use spec;
 

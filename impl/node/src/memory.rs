@@ -2,7 +2,7 @@
 
 use rustix::process::{Resource, getrlimit};
 
-use crate::system;
+use crate::platform;
 
 const MIB: u64 = 1 << 20;
 /// What a server needs whatever its store holds: the program, its buffers, and the log of a small store.
@@ -33,7 +33,7 @@ impl Limits {
     pub(crate) fn of_this_process() -> Self {
         let address_space = [Resource::As, Resource::Data].map(|resource| getrlimit(resource).current);
         let address_space = address_space.into_iter().flatten().min().unwrap_or(u64::MAX);
-        Self { resident: system::memory_limit().unwrap_or(u64::MAX), address_space }
+        Self { resident: platform::memory_limit().unwrap_or(u64::MAX), address_space }
     }
 
     pub(crate) fn lowest(self) -> u64 {

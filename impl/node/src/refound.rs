@@ -10,18 +10,18 @@ mod store;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use leasehold_engine::bundle;
-use leasehold_engine::error::{Error, ErrorKind};
+use leasehold_engine::handlers::bundle;
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::host::is_marker;
-use leasehold_engine::members::Foundation;
-use leasehold_engine::payload::Payload;
-use leasehold_engine::settings::Settings;
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
 use leasehold_engine::storage::checkpoint;
 use leasehold_engine::storage::snapshot::{self, Content};
 use leasehold_engine::storage::wal::{
     self, Examination, Identity, LogError, SettingsError, examine, noted_trusts,
 };
+use leasehold_engine::support::error::{Error, ErrorKind};
+use leasehold_engine::wire::members::Foundation;
+use leasehold_engine::wire::settings::Settings;
 use spec::internal::apply::Trust;
 use spec::internal::lineage::are_apart;
 use spec::internal::salvage::{self, Founding, Salvaged};

@@ -28,8 +28,8 @@ mod survey;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use leasehold_engine::error::Error;
-use leasehold_engine::members::{Contacts, Members};
+use leasehold_engine::support::error::Error;
+use leasehold_engine::wire::members::{Contacts, Members};
 use spec::shard::GroupId;
 use spec::{Membership, ServerId, ServerSet};
 

@@ -12,4 +12,4 @@ pub mod client;
 pub mod kv;
 pub mod pending;
 
-pub use leasehold_engine::error::{Error, ErrorKind};
+pub use leasehold_engine::support::error::{Error, ErrorKind};

@@ -13,9 +13,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use hdrhistogram::Histogram;
-use leasehold_engine::clock::{BootClock, Clock, millis};
-use leasehold_engine::rng::Rng;
-use leasehold_engine::wire::GROUP;
+use leasehold_engine::support::clock::{BootClock, Clock, millis};
+use leasehold_engine::support::rng::Rng;
+use leasehold_engine::wire::client_message::GROUP;
 use leasehold_store::client::{self, Client, Destination, Outcome};
 use leasehold_store::kv::partition_of;
 use spec::shard::GroupId;

@@ -3,11 +3,11 @@
 mod addresses;
 mod directory;
 mod keys;
+mod platform;
 mod servers;
-mod system;
 
+pub use crate::testbed::platform::processor_time;
 pub use addresses::free_addresses;
 pub use directory::{BenchDirectory, is_in_memory};
 pub use keys::FreshKeys;
 pub use servers::LocalServers;
-pub use system::processor_time;

@@ -12,8 +12,8 @@ use leasehold::kv::Change;
 use leasehold::node::GROUP;
 use leasehold::spec::LocalTime;
 use leasehold::status::Counters;
-use leasehold_engine::clock::{BootClock, Clock, to_duration};
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::clock::{BootClock, Clock, to_duration};
+use leasehold_engine::support::rng::Rng;
 use leasehold_store::client::{Operation, Outcome, Session};
 use leasehold_testbed::load::{self, Load};
 use leasehold_transport::datagram::Packer;
@@ -134,7 +134,7 @@ fn assert_that_nothing_got_in(cluster: &Cluster) {
 }
 
 fn resident_mib(process: u32) -> u64 {
-    leasehold_node::system::resident_bytes(process).expect("the server runs") >> 20
+    leasehold_node::platform::resident_bytes(process).expect("the server runs") >> 20
 }
 
 /// A network that records the datagrams it sends.

@@ -95,7 +95,7 @@ fn the_record_that_breaks_an_invariant_of_the_handlers_ends_the_start_and_is_nam
 
 #[test]
 fn a_commit_that_contradicts_a_committed_slot_stops_the_server() {
-    use leasehold_engine::peer_message::PeerMessage;
+    use leasehold_engine::wire::peer_message::PeerMessage;
     use leasehold_transport::{Origin, Sender, Socket};
     use spec::Message;
 

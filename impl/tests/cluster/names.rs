@@ -8,7 +8,7 @@ use std::time::Duration;
 use crate::support::{Cluster, connect, edit_config, wait_until};
 use leasehold::kv::Question;
 use leasehold::testbed::free_addresses;
-use leasehold_engine::names::Resolver;
+use leasehold_engine::wire::names::Resolver;
 
 const HOSTS: [&str; 3] = ["server-0.test", "server-1.test", "server-2.test"];
 const PORT: u16 = 7000;

@@ -4,7 +4,7 @@ use std::fs;
 
 use leasehold::kv::Change;
 use leasehold::spec::ServerId;
-use leasehold_engine::members::Foundation;
+use leasehold_engine::wire::members::Foundation;
 
 use crate::support::{Cluster, Run, assert_there, leasehold, put, wait_until};
 

@@ -4,8 +4,8 @@ use crate::support::{Cluster, wait_for};
 use leasehold::Node;
 use leasehold::kv::Store;
 use leasehold::spec::{Message, Slot};
-use leasehold_engine::payload::Payload;
-use leasehold_engine::peer_message::PeerMessage;
+use leasehold_engine::handlers::payload::Payload;
+use leasehold_engine::wire::peer_message::PeerMessage;
 use leasehold_transport::{DATAGRAM_BYTES_DEFAULT, Origin, Sender, Socket};
 
 const GROUP: u16 = 0;

@@ -6,8 +6,8 @@ use leasehold::data::{self, Recover};
 use leasehold::kv::{Change, Question, Reply, Store, partition_of};
 use leasehold::spec::{self, ServerId, Slot};
 use leasehold::state_machine::{Extension, StateMachine};
-use leasehold_engine::members::Contact;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
+use leasehold_engine::wire::members::Contact;
 
 /// Servers whose files list only those that were there before them.
 fn start(founders: u8, spares: u8, groups: u16) -> Cluster {

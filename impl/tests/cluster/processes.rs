@@ -7,7 +7,7 @@ use std::path::Path;
 
 use crate::support::{Cluster, Ran, Run, assert_there, joined, leasehold, put, wait_for, wait_until};
 use leasehold::status::Standing;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 
 #[needs::long]
 #[test]

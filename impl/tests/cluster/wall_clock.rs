@@ -6,7 +6,7 @@ use std::process::Command;
 use std::thread::sleep;
 use std::time::Duration;
 
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 
 use crate::support::{Cluster, assert_there, put, stdout_of};
 

@@ -16,7 +16,7 @@ use leasehold::client::feed::{Applied, Start, Watcher};
 use leasehold::config::NodeConfig;
 use leasehold::pending::wait;
 use leasehold::spec::{SessionId, Slot};
-use leasehold_engine::wire::{Answer, Ask, Request, Response};
+use leasehold_engine::wire::client_message::{Answer, Ask, Request, Response};
 use leasehold_node::config::{DEFAULT_CLUSTER, DEFAULT_DATAGRAM_BYTES};
 use leasehold_testbed::load::{self, Generator, KeyDistribution, Load, Traced};
 use leasehold_testbed::testbed::BenchDirectory;

@@ -5,7 +5,7 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
 use crate::support::{Ran, Run, leasehold};
-use leasehold_engine::payload::Payload;
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::storage::snapshot::Content;
 use leasehold_engine::storage::wal::{Identity, Log, LogError, LogOptions};
 use serde_json::{Value, json};

@@ -9,7 +9,7 @@ use leasehold::config::NodeConfig;
 use leasehold::kv::{Question, Reply};
 use leasehold::spec::{ServerId, ServerSet};
 use leasehold::status::Standing;
-use leasehold_engine::members::{Contacts, Members};
+use leasehold_engine::wire::members::{Contacts, Members};
 
 const FOUNDERS: u8 = 3;
 

@@ -11,7 +11,7 @@ use leasehold::admin::{self, Event, Options};
 use leasehold::client::Client;
 use leasehold::kv::Change;
 use leasehold::spec::{ServerId, ServerSet};
-use leasehold_engine::members::{Contact, Foundation, Members};
+use leasehold_engine::wire::members::{Contact, Foundation, Members};
 
 use crate::support::{Cluster, Run, leasehold, set, wait_until};
 

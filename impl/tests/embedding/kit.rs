@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use leasehold::StateMachine;
 use leasehold::sim::{Cause, Failure, Fault, Findings, Plan, Simulation};
-use leasehold_engine::clock::millis;
+use leasehold_engine::support::clock::millis;
 use planted::{Generations, Jobs, Members, Registry, Shares, Stamp, Tickets, Timer, Uses, simulation};
 
 #[track_caller]

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
 use leasehold::merged;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition};
 
 use crate::embedding::examples::program;

@@ -9,7 +9,7 @@ use leasehold::data::{self, Recover};
 use leasehold::spec::Slot;
 use leasehold::state_machine::Frozen;
 use leasehold::{ErrorKind, Node, NodeConfig, StateMachine, Store, backup};
-use leasehold_engine::reason::Reason;
+use leasehold_engine::host::reason::Reason;
 
 use crate::support::{Cluster, Tally, assert_there, put, wait_until};
 

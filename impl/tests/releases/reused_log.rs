@@ -6,7 +6,7 @@ use std::path::Path;
 use std::thread::sleep;
 use std::time::Duration;
 
-use leasehold_engine::payload::Payload;
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::storage::wal::{Identity, Log, LogOptions};
 use spec::{Command, Record, SessionId, Slot, Snapshot, Update};
 

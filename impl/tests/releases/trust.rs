@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use leasehold::state_machine::NotASnapshot;
 use leasehold::testbed::free_addresses;
 use leasehold::{Error, Node, NodeConfig, StateMachine, data};
-use leasehold_engine::reason::Reason;
+use leasehold_engine::host::reason::Reason;
 use leasehold_engine::storage::snapshot;
 use leasehold_engine::storage::wal::Identity;
 use serde::{Deserialize, Serialize};

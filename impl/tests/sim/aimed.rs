@@ -1,7 +1,7 @@
 //! A fault that never strikes proves nothing. These runs aim at each, and go on until it has struck, so no seed needs luck.
 
 use leasehold::sim::{Fault, Findings, Plan};
-use leasehold_engine::clock::millis;
+use leasehold_engine::support::clock::millis;
 use leasehold_testkit::sim::with_bad_clocks;
 use leasehold_testkit::sim::workloads::ledger;
 use leasehold_testkit::sim::world::Faults;

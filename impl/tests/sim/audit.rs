@@ -1,7 +1,7 @@
 //! What the audit asks of the log: room on disks that fill together, and nothing while the cluster is idle.
 
 use leasehold::sim::{Fault, Plan};
-use leasehold_engine::clock::{NANOS_PER_MILLI, millis};
+use leasehold_engine::support::clock::{NANOS_PER_MILLI, millis};
 use leasehold_testkit::sim::hardware::space::AMPLE_BYTES;
 use leasehold_testkit::sim::world::World;
 use leasehold_testkit::sim::world::workload::Pace;

@@ -2,10 +2,10 @@
 //! afterwards whatever the network does, and that leases resume.
 
 use leasehold::sim::{Fault, Plan};
-use leasehold_engine::clock::millis;
-use leasehold_engine::members::Contacts;
 use leasehold_engine::server::AGREE_FOR;
-use leasehold_engine::status::Health;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::wire::members::Contacts;
+use leasehold_engine::wire::status::Health;
 use leasehold_node::node::GROUP;
 use leasehold_testkit::sim::hardware::computer::STAND_STILL_PPM;
 use leasehold_testkit::sim::world::World;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use leasehold::Error;
 use leasehold::sim::Plan;
-use leasehold_engine::clock::millis;
+use leasehold_engine::support::clock::millis;
 use leasehold_store::client::feed::{self, Start, Watcher};
 use leasehold_store::kv::router::{Groups, Router};
 use leasehold_store::kv::{Action, Change, Question, Reply, Step, partition_of};

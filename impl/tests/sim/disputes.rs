@@ -3,8 +3,8 @@
 use std::cell::Cell;
 
 use leasehold::sim::{Fault, Findings, Plan};
-use leasehold_engine::clock::millis;
 use leasehold_engine::server::Server;
+use leasehold_engine::support::clock::millis;
 use leasehold_testkit::sim::workloads::machine::mistake::Mistake;
 use leasehold_testkit::sim::world::World;
 

@@ -2,9 +2,9 @@
 
 use leasehold::sim::Fault;
 use leasehold::sim::Plan;
-use leasehold_engine::clock::{millis, to_millis};
 use leasehold_engine::handlers::Replica;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::clock::{millis, to_millis};
+use leasehold_engine::support::rng::Rng;
 use leasehold_node::config::LEASE_MS_DEFAULT;
 use leasehold_node::node::GROUP;
 use leasehold_testkit::sim::hardware::links::Links;

@@ -4,8 +4,8 @@
 use std::rc::Rc;
 
 use leasehold::sim::{Fault, Plan};
-use leasehold_engine::clock::millis;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::support::rng::Rng;
 use leasehold_node::config::LEASE_MS_DEFAULT;
 use leasehold_testkit::sim::with_bad_clocks;
 use leasehold_testkit::sim::workloads::machine::traffic::Traffic;

@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use leasehold::sim::Plan;
-use leasehold_engine::clock::millis;
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
+use leasehold_engine::support::clock::millis;
 use leasehold_testkit::sim::checks::sizes::INTERVAL_BYTES;
 use leasehold_testkit::sim::workloads::ledger::{self, Ledger};
 use leasehold_testkit::sim::workloads::machine::subject::Subject;

@@ -4,7 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use leasehold::sim::{Fault, Findings, Plan, Simulation};
-use leasehold_engine::clock::millis;
+use leasehold_engine::support::clock::millis;
 use leasehold_testkit::sim::workloads::ledger::{self, Ledger};
 use leasehold_testkit::sim::workloads::machine::subject::Subject;
 use leasehold_testkit::sim::workloads::merged::Merged;

@@ -2,7 +2,7 @@
 
 use leasehold::sim::Plan;
 use leasehold::sim::operations::{Activity, Count, Counts, Report, Scenario};
-use leasehold_engine::clock::millis;
+use leasehold_engine::support::clock::millis;
 use leasehold_store::admin::Command;
 use leasehold_testkit::sim::workloads::store::{self, Data};
 use spec::{ServerId, ServerSet};

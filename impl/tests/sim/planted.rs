@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use leasehold::sim::Plan;
-use leasehold_engine::clock::millis;
+use leasehold_engine::support::clock::millis;
 use leasehold_testkit::sim::checks::leases;
 use leasehold_testkit::sim::workloads::ledger::{self, Ledger};
 use leasehold_testkit::sim::workloads::machine::subject::Subject;

@@ -1,7 +1,7 @@
 //! A small plan for each [`Probe`]. It sets the events up, so that no seed needs luck.
 
 use leasehold::sim::{Fault, Plan};
-use leasehold_engine::clock::{NANOS_PER_MILLI, millis};
+use leasehold_engine::support::clock::{NANOS_PER_MILLI, millis};
 use leasehold_testkit::sim::checks::probe::{self, Probe};
 use leasehold_testkit::sim::hardware::space::AMPLE_BYTES;
 use leasehold_testkit::sim::workloads::machine::traffic::Traffic;

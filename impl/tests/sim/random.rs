@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use leasehold::sim::{Findings, Plan, Simulation};
-use leasehold_engine::clock::millis;
+use leasehold_engine::support::clock::millis;
 use leasehold_testkit::sim::Circumstances;
 use leasehold_testkit::sim::workloads::ledger::{self, Ledger};
 use leasehold_testkit::sim::workloads::store;

@@ -1,7 +1,7 @@
 //! So many clients that servers take their inputs in batches, and send runs of slots.
 
 use leasehold::sim::Plan;
-use leasehold_engine::clock::millis;
+use leasehold_engine::support::clock::millis;
 use spec::Span;
 
 use super::scripted::ledger_world;

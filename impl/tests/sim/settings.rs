@@ -1,8 +1,8 @@
 //! Every accepted setting makes progress. Timing and window settings are drawn from their whole ranges, and syncs take up to three leases.
 
 use leasehold::sim::{Fault, Plan};
-use leasehold_engine::clock::millis;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::support::rng::Rng;
 use leasehold_node::config::NodeConfig;
 use leasehold_node::node::GROUP;
 use leasehold_testkit::sim::checks::replay;

@@ -1,6 +1,6 @@
 //! Snapshots that take long, because the disk is slow or the state is large.
 
-use leasehold_engine::clock::millis;
+use leasehold_engine::support::clock::millis;
 use leasehold_node::node::GROUP;
 use leasehold_testkit::sim::hardware::machine::Machine;
 use leasehold_testkit::sim::hardware::state_cost::StateCost;

@@ -1,8 +1,8 @@
 //! Whole servers keep their leader while a minority is killed, cut off, stands for leader and has wrong clocks.
 
 use leasehold::sim::{Fault, Plan};
-use leasehold_engine::clock::millis;
 use leasehold_engine::handlers::Replica;
+use leasehold_engine::support::clock::millis;
 use leasehold_node::config::LEASE_MS_DEFAULT;
 use leasehold_testkit::sim::hardware::machine::Order;
 use leasehold_testkit::sim::workloads::ledger;

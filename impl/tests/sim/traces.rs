@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use leasehold_engine::clock::millis;
+use leasehold_engine::support::clock::millis;
 use leasehold_engine::trace::deeds::Deeds;
 use leasehold_engine::trace::facts::HANDLERS;
 use leasehold_engine::trace::files::{FRAME_HEADER_BYTES, Frames, preamble, seal};

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use leasehold::sim::Plan;
-use leasehold_engine::clock::millis;
-use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
-use leasehold_engine::status::Status;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::support::rng::Rng;
+use leasehold_engine::wire::status::Status;
 use leasehold_node::config::NodeConfig;
 use leasehold_node::node::GROUP;
 use leasehold_testkit::sim::hardware::routers::{Route, Routers, one_of};

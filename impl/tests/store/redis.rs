@@ -20,7 +20,7 @@ use std::time::{Duration, Instant};
 
 use crate::support::{Cluster, SetOnDrop, TIMEOUT, wait_for, wait_until};
 use leasehold::testbed::free_addresses;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 use stateright::semantics::register::{Register, RegisterOp, RegisterRet};
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 

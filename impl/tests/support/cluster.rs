@@ -17,8 +17,8 @@ use leasehold::spec::{ServerId, ServerSet};
 use leasehold::status::Status;
 use leasehold::testbed::free_addresses;
 use leasehold::{StateMachine, data};
-use leasehold_engine::names::Resolver;
 use leasehold_engine::telemetry::Event;
+use leasehold_engine::wire::names::Resolver;
 use leasehold_testbed::testbed::LocalServers;
 use toml::Table;
 

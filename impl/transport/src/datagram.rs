@@ -31,7 +31,7 @@ pub const MESSAGE_BYTES_MAX: usize = 1 << 20;
 /// A datagram size that, with the IP and UDP headers, fits an MTU of 1,280: the least that IPv6 allows, and that of common tunnels.
 pub const DATAGRAM_BYTES_DEFAULT: usize = 1_200;
 /// The datagram size when no network frame limits it.
-pub const DATAGRAM_BYTES_LOOPBACK: usize = crate::system::LOOPBACK_BYTES;
+pub const DATAGRAM_BYTES_LOOPBACK: usize = crate::platform::LOOPBACK_BYTES;
 /// The lowest allowed datagram size limit: shorter datagrams would be mostly headers.
 pub const DATAGRAM_BYTES_MIN: usize = 512;
 /// Maximum UDP payload over IPv4, in bytes.

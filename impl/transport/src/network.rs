@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
-use crate::system::{Wake, boot_time};
+use crate::platform::{Wake, boot_time};
 use backlog::Backlog;
 use kernel::{Arrival, KernelSocket, Sent};
 pub use kernel::{SEND_BUFFER_BYTES, send_buffer_bytes};

@@ -15,11 +15,11 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use crate::properties::probes::Witness;
 use crate::scope::Scope;
 use crate::search::{self, Counterexample, Engine, Method, Progress, Request};
 use crate::state::{self, Ghost, MessageRef, Node, NodeRef};
 use crate::step::Input;
-use crate::system::probes::Witness;
 use crate::system::question::Question;
 use crate::variants::Variant;
 

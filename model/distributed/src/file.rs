@@ -43,7 +43,7 @@ impl Writer {
         self.file.flush()?;
         self.file.get_ref().sync_all()?;
         fs::rename(self.unfinished(), self.directory.join(&self.name))?;
-        crate::system::sync_directory(&self.directory)
+        crate::platform::sync_directory(&self.directory)
     }
 
     fn record(&mut self, payload: &[u8]) -> io::Result<()> {

@@ -18,10 +18,10 @@ mod file;
 mod hosts;
 mod identity;
 mod mesh;
+mod platform;
 mod process;
 mod rounds;
 mod status;
-mod system;
 
 // The manifest asks for its features.
 use thiserror as _;

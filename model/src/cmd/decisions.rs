@@ -14,7 +14,7 @@ use model::search::engine::Limits;
 use model::tell::recorded::{Recorded, SavedRun};
 use model::tell::report::grouped;
 use model::variants::Variant;
-use model_checker::decisions::{DECISIONS, Decision, Mistake, SearchResult, Task};
+use model_checker::integrity::{DECISIONS, Decision, Mistake, SearchResult, Task};
 use serde_json::{Value, json};
 
 use super::print;

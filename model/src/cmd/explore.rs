@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use model::exit::{Exit, Failure};
+use model::properties::{PROPERTIES, is_skipped};
 use model::scope::Scope;
-use model::system::properties::{PROPERTIES, is_skipped};
 use model::tell::explore::export::export_recorded;
 use model::tell::explore::recorded::Explorer;
 use model::tell::explore::server::{Pages, World};

@@ -7,8 +7,8 @@ mod vacuity;
 use std::path::Path;
 
 use model::exit::{Exit, Failure};
+use model::properties::{REFINEMENT, place, skip_properties};
 use model::scope::{SHORT_CLOCKS, Scope};
-use model::system::properties::{REFINEMENT, place, skip_properties};
 use serde_json::{Map, Value, json};
 use toml::de::DeTable;
 

@@ -7,8 +7,6 @@ use std::time::{Duration, Instant, SystemTime};
 
 use clap::{Args, ValueEnum};
 use model::exit::{Exit, Failure};
-use model::machine::ast::Machine;
-use model::machine::read::read;
 use model::proof::necessity::Necessity;
 use model::proof::obligation::{Hypotheses, Obligation};
 use model::proof::prove::{Progress, Settings, prove};
@@ -16,6 +14,8 @@ use model::proof::query::query;
 use model::proof::report::Proved;
 use model::proof::select;
 use model::proof::solver::{self, Kind, Solver};
+use model::refinement::machine::ast::Machine;
+use model::refinement::machine::read::read;
 use model::tell::page;
 
 use super::names::unknown;
@@ -136,7 +136,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
 /// The machines of these files; those of the project if there are none.
 fn machines(files: &[PathBuf]) -> Result<Vec<Machine>, Failure> {
     if files.is_empty() {
-        return model::machine::machines().map_err(|wrong| Failure::new(Exit::Runtime, wrong));
+        return model::refinement::machine::machines().map_err(|wrong| Failure::new(Exit::Runtime, wrong));
     }
     let machine = |file: &PathBuf| {
         let name = file.display().to_string();

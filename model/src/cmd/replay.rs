@@ -7,8 +7,8 @@ use std::path::PathBuf;
 
 use clap::Args;
 use model::exit::{Exit, Failure};
+use model::properties::{PROPERTIES, is_skipped, place};
 use model::system::System;
-use model::system::properties::{PROPERTIES, is_skipped, place};
 use model::tell::act::Act;
 use model::tell::difference::{self, Change};
 use model::tell::explore::server::refusing_rule;

@@ -1,9 +1,9 @@
 //! What `--only` and `--skip` leave out of a check: properties, and probes that need not be reached.
 
 use model::exit::Failure;
+use model::properties::probes::PROBES;
+use model::properties::{PROPERTIES, RECOVERABILITY, skip_properties};
 use model::scope::Scope;
-use model::system::probes::PROBES;
-use model::system::properties::{PROPERTIES, RECOVERABILITY, skip_properties};
 use model::tell::violations::called;
 
 use super::names::{LIST, unknown};

@@ -3,8 +3,8 @@
 use std::fmt;
 
 use super::query::{Asked, Query};
-use crate::machine::ast::{Machine, Sort};
-use crate::machine::sexpr::Form;
+use crate::refinement::machine::ast::{Machine, Sort};
+use crate::refinement::machine::sexpr::Form;
 
 /// A value in a finite instance.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

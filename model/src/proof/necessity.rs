@@ -18,8 +18,8 @@ use super::prove::{INSTANCES, parallel, sizes};
 use super::query::{step, together};
 use super::solver::{Budget, Solver};
 use crate::exit::Exit;
-use crate::machine::ast::Machine;
-use crate::machine::without::Part;
+use crate::refinement::machine::ast::Machine;
+use crate::refinement::machine::without::Part;
 
 /// Solver timeout per part or action.
 const LIMIT: Duration = Duration::from_secs(60);

@@ -1,7 +1,7 @@
 //! A machine's proof obligations: the invariants hold initially, each action preserves each invariant, the properties follow from
 //! the invariants, and the lemmas from the axioms.
 
-use crate::machine::ast::{Machine, Statement};
+use crate::refinement::machine::ast::{Machine, Statement};
 
 /// A proof goal. The numbers index the machine's tables.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -14,7 +14,7 @@ use super::counterexample::Counterexample;
 use super::obligation::{Hypotheses, Obligation};
 use super::query::{fewer, finite, query};
 use super::solver::{Answer, Budget, Effort, INTERRUPTED, Kind, Solver};
-use crate::machine::ast::Machine;
+use crate::refinement::machine::ast::Machine;
 
 /// How many servers, views, and elements of each other sort the finite instances have, in the order in which they are
 /// tried.

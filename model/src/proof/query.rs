@@ -7,7 +7,7 @@ use std::fmt::Write;
 
 use super::obligation::{Goal, Hypotheses, Obligation};
 use super::smt::{Sizes, Smt, Writer, combinations};
-use crate::machine::ast::{Machine, Node, Quantifier, Sort, Statement, Term, Variable};
+use crate::refinement::machine::ast::{Machine, Node, Quantifier, Sort, Statement, Term, Variable};
 
 /// A term whose value is requested in a finite instance.
 #[derive(Clone, Debug)]
@@ -134,8 +134,9 @@ impl<'a> Page<'a> {
         };
         self.comment(&format!("Machine {}: {what}.", self.machine().name));
         if let Some(sizes) = self.writer.sizes {
-            let size =
-                |(sort, size): (&crate::machine::ast::Declared, &usize)| format!("{} {size}", sort.name);
+            let size = |(sort, size): (&crate::refinement::machine::ast::Declared, &usize)| {
+                format!("{} {size}", sort.name)
+            };
             let sizes: Vec<_> = self.machine().sorts.iter().zip(sizes).map(size).collect();
             self.comment(&format!("A finite instance: {}.", sizes.join(", ")));
         }

@@ -11,7 +11,7 @@ use super::prove::{Finding, Outcome, Verdict};
 use super::solver::Kind;
 use super::words::words;
 use crate::exit::Exit;
-use crate::machine::ast::Machine;
+use crate::refinement::machine::ast::Machine;
 
 /// The terms of the table.
 const KEY: &str = "\

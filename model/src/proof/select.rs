@@ -1,8 +1,8 @@
 //! Selects obligations by name.
 
 use super::obligation::{Obligation, obligations};
-use crate::machine::ast::Machine;
-use crate::machine::without::Part;
+use crate::refinement::machine::ast::Machine;
+use crate::refinement::machine::without::Part;
 
 /// The obligations selected by `names`: each is a machine, an action, a goal or `ACTION:INVARIANT`. No names selects all.
 pub fn selected<'a>(machines: &'a [Machine], names: &[String]) -> Result<Vec<Obligation<'a>>, String> {

@@ -1,6 +1,6 @@
 //! SMT-LIB terms and their pretty-printing.
 
-use crate::machine::ast::{Machine, Node, Operator, Quantifier, Sort, Term, Variable};
+use crate::refinement::machine::ast::{Machine, Node, Operator, Quantifier, Sort, Term, Variable};
 
 /// Maximum line width.
 const WIDTH: usize = 100;

@@ -3,7 +3,7 @@
 use super::counterexample::{Counterexample, Value};
 use super::obligation::{Goal, Obligation};
 use super::query::Asked;
-use crate::machine::ast::{Machine, Sort, Variable};
+use crate::refinement::machine::ast::{Machine, Sort, Variable};
 
 /// Describes a counterexample line by line, with details indented.
 pub fn words(obligation: &Obligation<'_>, found: &Counterexample) -> Vec<String> {
@@ -74,7 +74,7 @@ impl<'a> Teller<'a> {
     }
 
     fn sizes(&self) -> String {
-        let size = |(sort, size): (&crate::machine::ast::Declared, &usize)| {
+        let size = |(sort, size): (&crate::refinement::machine::ast::Declared, &usize)| {
             format!("{size} {}{}", sort.name, if *size == 1 { "" } else { "s" })
         };
         let sizes: Vec<_> = self.machine.sorts.iter().zip(&self.found.sizes).map(size).collect();

@@ -7,12 +7,12 @@ mod lasso;
 
 use std::fmt::Write;
 
-use model_checker::decisions::Place;
+use model_checker::integrity::Place;
 use serde::Serialize;
 use spec::{ServerId, ServerSet};
 
+use crate::properties::{RECOVERABILITY, REFINEMENT};
 use crate::system::System;
-use crate::system::properties::{RECOVERABILITY, REFINEMENT};
 use crate::tell::html::escaped;
 use crate::tell::violations;
 use crate::tell::why::Steps;

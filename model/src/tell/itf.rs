@@ -5,9 +5,9 @@ mod value;
 
 use serde_json::{Value, json};
 
+use crate::properties::{PROPERTIES, Seen};
 use crate::state::{Ghost, Node, State, ones};
 use crate::system::System;
-use crate::system::properties::{PROPERTIES, Seen};
 use crate::tell::report::sentence;
 use crate::tell::why::{Steps, why};
 use crate::tell::{violations, words};

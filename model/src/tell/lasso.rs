@@ -4,10 +4,10 @@ use std::collections::HashSet;
 
 use spec::{Leading, Preparing, Recovering, Role, ServerId, ServerSet, Slot};
 
+use crate::progress::{Cycle, Happened, Lasso, Network, Reason};
 use crate::scope::Scope;
 use crate::state::{Node, NodeRef};
 use crate::step::Input;
-use crate::system::liveness::{Cycle, Happened, Lasso, Network, Reason};
 use crate::tell::standing::granted;
 use crate::tell::words::{self, the_servers};
 

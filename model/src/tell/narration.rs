@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use model_checker::decisions::{Place, RunStep};
-use model_checker::sampled::{After, Event, Step};
+use model_checker::integrity::{Place, RunStep};
+use model_checker::sample::{After, Event, Step};
 use serde::{Deserialize, Serialize};
 use spec::{Effect, Input, Message, ServerId};
 

@@ -1,6 +1,6 @@
 //! Explains what a reader needs to follow a run: how the scope begins, and the notation of its messages.
 
-use crate::system::properties::{PROPERTIES, is_skipped};
+use crate::properties::{PROPERTIES, is_skipped};
 use spec::{ServerId, Span, View};
 
 use crate::scope::Scope;

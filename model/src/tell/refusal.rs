@@ -1,11 +1,11 @@
 //! Explains a refinement failure: what a step of the handlers did that the proved state machine does not allow.
 
-use crate::system::refinement::{self, Guard, Outside, Refused};
+use crate::refinement::{self, Guard, Outside, Refused};
 
 /// The mistake, as a predicate whose subject is a server; `None` if nobody has put it into words.
 pub fn mistake(refused: Refused) -> Option<&'static str> {
     match refused {
-        crate::system::refinement::DISJOINT_QUORUMS => {
+        crate::refinement::DISJOINT_QUORUMS => {
             Some("is elected among members whose quorums do not intersect")
         }
         Refused::Guard(Guard(action, guard)) => {

@@ -3,8 +3,8 @@
 
 use std::fmt;
 
+use crate::properties::{PROPERTIES, RECOVERABILITY, place};
 use crate::state::State;
-use crate::system::properties::{PROPERTIES, RECOVERABILITY, place};
 use crate::system::{Action, System};
 use crate::tell::act::Act;
 use crate::tell::saved::{EVERY_PROPERTY, Saved};

@@ -1,6 +1,6 @@
 //! Tells a sampled run whose replicas have run by value.
 
-use model_checker::sampled::{Event, FOR_GOOD, Run, Setting, Step};
+use model_checker::sample::{Event, FOR_GOOD, Run, Setting, Step};
 use spec::{Input, ServerId, Timer};
 
 use super::act::Act;

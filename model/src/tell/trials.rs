@@ -10,10 +10,10 @@ use comfy_table::{CellAlignment, ContentArrangement, Table};
 use serde_json::{Value, json};
 
 use crate::exit::Exit;
+use crate::properties::REFINEMENT;
+use crate::refinement::Refused;
 use crate::scope::{self, Scope};
 use crate::search::{self, Counterexample, Method, Outcome, Progress, Request, Verdict};
-use crate::system::properties::REFINEMENT;
-use crate::system::refinement::Refused;
 use crate::tell::refusal::mistake;
 use crate::tell::report::{fitted, grouped};
 use crate::tell::violations::called;

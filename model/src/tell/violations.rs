@@ -1,6 +1,6 @@
 //! What a state violates. Whatever tells a run asks here, so that none names a skipped property, or blames progress for harm.
 
-use crate::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT, is_skipped, place};
+use crate::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT, is_skipped, place};
 
 use crate::scope::Scope;
 use crate::state::{State, ones};
@@ -45,7 +45,7 @@ pub(super) fn skipped(scope: &Scope) -> Vec<&'static str> {
 /// Adds to the properties that a scope is not judged by. A name that this build does not have is not judged anyway.
 pub(super) fn skip<'a>(scope: &mut Scope, names: impl IntoIterator<Item = &'a str>) {
     let all = names.into_iter().filter_map(place);
-    crate::system::properties::skip_properties(scope, all.fold(0, |bits, at| bits | 1 << at));
+    crate::properties::skip_properties(scope, all.fold(0, |bits, at| bits | 1 << at));
 }
 
 /// A property's name in what people read. Files and JSON have the released name of progress, [`RECOVERABILITY`].

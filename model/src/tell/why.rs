@@ -4,17 +4,17 @@
 
 use std::collections::BTreeMap;
 
+use crate::refinement::DISJOINT_QUORUMS;
+use crate::state::quorums::{disjoint_quorums, quorum_among};
 use crate::step::answers::withholds_vote;
-use crate::system::quorums::{disjoint_quorums, quorum_among};
-use crate::system::refinement::DISJOINT_QUORUMS;
 use spec::{Delivery, Effect, Message, Phase, Role, ServerId, ServerSet, Slot, View};
 
+use crate::progress::{Happened, Lasso, Reason};
+use crate::properties::{ANSWERS, BATCHES, NO_PANIC, RECOVERABILITY, place};
 use crate::search::Counterexample;
 use crate::state::{Broken, Choice, Node, State, letter, members};
 use crate::step::{Event, Input, Local, durability};
 use crate::system::batches::Unequal;
-use crate::system::liveness::{Happened, Lasso, Reason};
-use crate::system::properties::{ANSWERS, BATCHES, NO_PANIC, RECOVERABILITY, place};
 use crate::system::{Action, System};
 use crate::tell::words::{self, the_servers};
 use crate::tell::{lasso, refusal, violations};

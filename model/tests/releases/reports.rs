@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::process::{Child, Stdio};
 
-use model::system::properties::PROPERTIES;
+use model::properties::PROPERTIES;
 use model::{scope, variants};
 
 use super::facts::Facts;

@@ -12,7 +12,7 @@ use leasehold::client::{Client, Destination, poll_status};
 use leasehold::pending::{Pending, wait};
 use leasehold::status::Standing;
 use leasehold::testbed::free_addresses;
-use leasehold_engine::members::{Contact, Contacts};
+use leasehold_engine::wire::members::{Contact, Contacts};
 use leasehold_node::exit::Failure;
 use leasehold_testbed::load::{Generator, KeyDistribution, Load, Measured, Traced};
 use leasehold_testbed::testbed::LocalServers;

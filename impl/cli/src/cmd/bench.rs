@@ -12,8 +12,8 @@ use std::time::Duration;
 use std::{env, fs};
 
 use clap::{Args, ValueEnum};
-use leasehold_engine::names::Address;
-use leasehold_engine::status::Status;
+use leasehold_engine::wire::names::Address;
+use leasehold_engine::wire::status::Status;
 use leasehold_node::exit::{Exit, Failure, print};
 use leasehold_store::client::{Destination, poll_status};
 use leasehold_testbed::load::{Generator, KeyDistribution, Load};

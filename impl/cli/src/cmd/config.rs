@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
-use leasehold_engine::clock::to_millis;
-use leasehold_engine::error::{Error, UnsafeConfig};
-use leasehold_engine::input::read_text;
+use leasehold_engine::support::clock::to_millis;
+use leasehold_engine::support::error::{Error, UnsafeConfig};
+use leasehold_engine::support::input::read_text;
 use leasehold_node::config::{NodeConfig, SecurityError};
 use leasehold_node::exit::{Exit, Failure, print};
 use leasehold_node::frontend::page::PageError;

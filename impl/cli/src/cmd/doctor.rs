@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::Args;
-use leasehold_engine::clock::to_millis;
-use leasehold_engine::members;
-use leasehold_engine::payload::Payload;
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::storage::wal::{
     DamagedRange, Examination, LogError, SegmentState, SnapshotSummary, TornTail, examine,
 };
+use leasehold_engine::support::clock::to_millis;
+use leasehold_engine::wire::members;
 use leasehold_node::exit::{Exit, Failure, print};
 use serde_json::{Value, json};
 use spec::{Durable, ServerSet, Slot, Span, View};

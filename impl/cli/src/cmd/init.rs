@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use leasehold_engine::names::Address;
+use leasehold_engine::wire::names::Address;
 use leasehold_node::config::{DEFAULT_CLUSTER, NodeConfig};
 use leasehold_node::data;
 use leasehold_node::exit::{Exit, Failure, print};

@@ -16,8 +16,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use leasehold_engine::error::Error;
-use leasehold_engine::names::Address;
+use leasehold_engine::support::error::Error;
+use leasehold_engine::wire::names::Address;
 use leasehold_node::exit::{Exit, Failure};
 use leasehold_store::client::Client;
 use leasehold_store::client::feed::Start;

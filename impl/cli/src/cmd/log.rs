@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::{env, fmt, panic, thread};
 
 use clap::{Args, ValueEnum};
-use leasehold_engine::stderr::{write_if_ready, write_last_line};
+use leasehold_engine::support::stderr::{write_if_ready, write_last_line};
 use leasehold_node::node::Notice;
 use tracing::field::Field;
 use tracing::{info, warn};

@@ -1,6 +1,6 @@
 //! What `members` and `groups` share: they run an [`admin::Command`], and print its plan, its steps or its failure.
 
-use leasehold_engine::error::Error;
+use leasehold_engine::support::error::Error;
 use leasehold_node::config::NodeConfig;
 use leasehold_node::exit::{Exit, Failure};
 use leasehold_store::admin::{self, Cause, Command, Event, Options, Outcome, Plan, Step, Unfinished};

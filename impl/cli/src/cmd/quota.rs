@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytesize::{ByteSize, ParseOptions};
 use clap::Args;
-use leasehold_engine::error::{Error, ErrorKind};
+use leasehold_engine::support::error::{Error, ErrorKind};
 use leasehold_node::exit::{Exit, Failure, print};
 use leasehold_store::client::Client;
 use leasehold_store::kv::Usage;

@@ -31,7 +31,7 @@ pub(crate) fn on_hangup() -> Result<Receiver<()>, Failure> {
 
 /// Blocks SIGHUP if the parent had it ignored, because a handler for Ctrl-C would undo that. Call it before any thread is started.
 pub fn respect_nohup() {
-    if super::system::ignores_hangup() {
+    if crate::cmd::platform::ignores_hangup() {
         // It fails only for an invalid set.
         let _ = SigSet::from(Signal::SIGHUP).thread_block();
     }

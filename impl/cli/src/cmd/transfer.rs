@@ -3,9 +3,9 @@
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use leasehold_engine::error::ErrorKind;
-use leasehold_engine::status::{Standing, Status};
-use leasehold_engine::wire::Settings;
+use leasehold_engine::support::error::ErrorKind;
+use leasehold_engine::wire::client_message::Settings;
+use leasehold_engine::wire::status::{Standing, Status};
 use leasehold_node::exit::{Exit, Failure, print};
 use leasehold_store::client::{Client, Destination, poll_group, successor};
 use serde_json::json;

@@ -5,7 +5,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use leasehold_engine::input::read_file;
+use leasehold_engine::support::input::read_file;
 use leasehold_engine::trace::{Unreadable, Verdict, Verifier, Violation};
 use leasehold_node::exit::{Exit, Failure, print};
 use serde_json::{Value, json};

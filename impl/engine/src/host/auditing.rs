@@ -4,8 +4,8 @@ use spec::LocalTime;
 use spec::internal::audit::{Need, Outvoted, Reporter};
 
 use super::{Host, markers};
-use crate::audit::{Alarms, Diverged, overdue_alarm};
 use crate::handlers::Replica;
+use crate::host::audit::{Alarms, Diverged, overdue_alarm};
 use crate::state_machine::StateMachine;
 
 #[derive(Default)]

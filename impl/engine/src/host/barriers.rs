@@ -5,7 +5,7 @@ use spec::{Command, LocalTime, Outcome, Slot, Span};
 
 use super::Done;
 use super::executor::Taken;
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 
 pub(crate) enum Purpose {
     Backup(Done<Taken>),

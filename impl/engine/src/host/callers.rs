@@ -1,10 +1,10 @@
-//! The callers of the embedding program who wait for one value: one, or those of a [bundle](crate::bundle).
+//! The callers of the embedding program who wait for one value: one, or those of a [bundle](crate::handlers::bundle).
 
 use spec::Slot;
 use tokio::sync::oneshot;
 
 use super::error::NodeError;
-use crate::bundle;
+use crate::handlers::bundle;
 
 /// The response channel to the embedding application.
 pub type Done<T> = oneshot::Sender<Result<T, NodeError>>;

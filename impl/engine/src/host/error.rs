@@ -1,7 +1,7 @@
 //! How a server tells its own program that a request has failed.
 
-use crate::error::{Error, ErrorKind};
-use crate::failure::Failure;
+use crate::support::error::{Error, ErrorKind};
+use crate::wire::failure::Failure;
 
 /// Why the program's update or query failed. It is cheap to make and to copy, and becomes an [`Error`] in the caller's thread.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

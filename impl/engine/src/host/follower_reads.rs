@@ -4,8 +4,8 @@ use spec::internal::read_index::Reads;
 use spec::{LocalTime, Span};
 
 use super::ReplyTo;
-use crate::clock::millis;
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
+use crate::support::clock::millis;
 
 /// How long a read is kept. By then its client has retried at another server.
 const KEPT_FOR: Span = millis(5_000);

@@ -1,6 +1,6 @@
 //! A query that the server answers itself, so that an operator's commands work while no state machine does. As a linearizable read,
 //! it gives a position at or after all that were acknowledged. A peer gets the number, for its state machine. A client gets the slot, which it
-//! compares with that of the [members](crate::members::Members).
+//! compares with that of the [members](crate::wire::members::Members).
 
 use serde::{Deserialize, Serialize};
 

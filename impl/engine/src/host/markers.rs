@@ -3,7 +3,7 @@
 
 use spec::internal::audit::Entry;
 
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 
 /// A marker is these bytes, and a version in little endian. Up to 0.1.7 it began a new comparison, and no state machine was given it.
 const MARKER: &[u8; 24] = b"\xffleasehold hash\x00\x9b\x1e\xc4\x57\xd2\x68\xa3\x0f";

@@ -3,8 +3,8 @@
 use spec::internal::Numbering;
 use spec::{Command, History, Slot, Update};
 
-use crate::bundle;
-use crate::payload::Payload;
+use crate::handlers::bundle;
+use crate::handlers::payload::Payload;
 
 #[derive(Clone, Copy)]
 pub(crate) struct NumberedLog<'a> {

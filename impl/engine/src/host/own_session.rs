@@ -5,7 +5,7 @@ use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use super::local_proposals::LocalProposals;
 use super::{Applied, NodeError};
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 
 /// Has at most one marker in flight.
 pub(super) struct OwnSession {

@@ -5,7 +5,7 @@ use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use super::local_proposals::LocalProposals;
 use super::{Applied, NodeError};
-use crate::clock::millis;
+use crate::support::clock::millis;
 
 /// The minimum interval between calls to the state machine's `pass_time`.
 const TIME_INTERVAL: Span = millis(250);
@@ -52,7 +52,7 @@ mod tests {
     use spec::{Config, ServerId};
 
     use super::*;
-    use crate::rng::Rng;
+    use crate::support::rng::Rng;
 
     #[test]
     fn after_a_long_update_of_the_time_the_next_one_follows_at_once() {

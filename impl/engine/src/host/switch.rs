@@ -4,7 +4,7 @@ use spec::internal::switch::Stage;
 
 use super::markers::{OF_PROGRAM, OF_STORE, is_switch, marked_version, marker};
 use super::provenance::Provenance;
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 use crate::storage::snapshot::Content;
 
 pub(crate) struct Switch {

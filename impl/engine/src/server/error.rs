@@ -5,12 +5,12 @@ use std::io;
 use spec::{ConfigError, Slot};
 
 use super::peers::fencing::FencedOff;
-use crate::audit::Diverged;
-use crate::error::{Error, ErrorKind};
-use crate::reason::Reason;
+use crate::host::audit::Diverged;
+use crate::host::reason::Reason;
 use crate::state_machine::NotASnapshot;
 use crate::storage::StorageError;
 use crate::storage::wal::LogError;
+use crate::support::error::{Error, ErrorKind};
 
 /// A fatal server error.
 #[derive(Debug, thiserror::Error)]

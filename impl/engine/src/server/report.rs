@@ -11,10 +11,10 @@ use super::peers::peer_table::Peers;
 use super::protocol::execute::Io;
 use super::setup::Setup;
 use crate::state_machine::StateMachine;
-use crate::status::{Counters, RecoveryProgress, Standing, Status, Verdict};
 use crate::storage::Storage;
-use crate::telemetry::paths::Paths;
 use crate::telemetry::{GroupReport, Histogram, Report, STALLED_AFTER, Telemetry};
+use crate::wire::paths::Paths;
+use crate::wire::status::{Counters, RecoveryProgress, Standing, Status, Verdict};
 
 /// A server's parts, at one moment.
 pub(crate) struct Reporter<'a, D, N, S> {

@@ -5,8 +5,8 @@ use std::net::SocketAddr;
 use leasehold_transport as transport;
 use spec::ServerId;
 
-use crate::generation::Generation;
 use crate::handlers::Rules;
+use crate::wire::generation::Generation;
 
 /// A server's start-up parameters.
 #[derive(Clone, Debug)]

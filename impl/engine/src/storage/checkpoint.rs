@@ -5,10 +5,10 @@ use spec::{Durable, Epoch, Record, ServerId, Slot, Snapshot};
 
 use super::Storage;
 use super::snapshot::{Content, Verified};
-use crate::members::Foundation;
-use crate::panic_context::PanicContext;
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 use crate::state_machine::StateMachine;
+use crate::support::panic_context::PanicContext;
+use crate::wire::members::Foundation;
 
 /// The state to keep from the records before a snapshot's record: incarnations, views, terms, missing slots, and the votes and
 /// chosen values above the snapshot.

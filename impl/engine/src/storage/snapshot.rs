@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 use spec::{SessionId, Slot, Snapshot};
 use thiserror::Error;
 
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 use crate::storage::identity::Identity;
-use crate::wire::Edition;
+use crate::wire::client_message::Edition;
 pub use stream::Body;
 pub(crate) use stream::{State, Verified};
 

@@ -8,8 +8,8 @@ use serde::Serialize;
 use spec::{LocalTime, SERVERS_MAX, ServerId, ServerSet, Slot, Span, View};
 
 use super::drops::Reason;
-use crate::clock::{Pace, to_millis};
-use crate::status::{Health, RecoveryProgress, Stage, Standing, Verdict};
+use crate::support::clock::{Pace, to_millis};
+use crate::wire::status::{Health, RecoveryProgress, Stage, Standing, Verdict};
 
 /// Number of events retained; older ones are evicted.
 pub const EVENTS_MAX: usize = 1024;

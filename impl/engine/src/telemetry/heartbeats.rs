@@ -4,12 +4,12 @@
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 
-use serde::{Deserialize, Serialize};
 use spec::{LocalTime, ServerId, Slot, Span};
 
-use crate::clock::{Pace, Rates, Reached, Sample, millis};
-use crate::generation::Generation;
-use crate::status::{Standing, Status};
+use crate::support::clock::{Pace, Rates, Reached, Sample, millis};
+use crate::wire::generation::Generation;
+use crate::wire::heartbeat::{Echo, Heartbeat};
+use crate::wire::status::{Standing, Status};
 
 pub(crate) const HEARTBEAT_INTERVAL: Span = millis(250);
 /// A peer that is not heard for this long counts as silent.
@@ -22,30 +22,6 @@ const WINDOW: u32 = u64::BITS;
 const SENT_MAX: usize = 16;
 /// A new round-trip sample has weight `1 / SMOOTHING` in the mean.
 const SMOOTHING: i64 = 4;
-
-/// A server's periodic status message to a peer.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Heartbeat {
-    /// Sequence number, from 1 at the sender's start.
-    pub number: u64,
-    /// The latest heartbeat that the sender got from the receiver.
-    pub echo: Option<Echo>,
-    /// Time since the sender began its heartbeats, by its own clock. Used to compare clock rates; no handler sees it.
-    pub running: Span,
-    /// The sender's status.
-    pub status: Status,
-}
-
-/// Acknowledges a received heartbeat.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Echo {
-    /// The [`Generation`] of its sender: numbering restarts in each.
-    pub boots: u64,
-    /// Its number.
-    pub number: u64,
-    /// Time since it arrived.
-    pub held: Span,
-}
 
 /// A server's information about one peer.
 #[derive(Clone, PartialEq, Debug)]
@@ -240,7 +216,7 @@ fn loss(came: u64, heard: Span) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::status::Counters;
+    use crate::wire::status::Counters;
     use spec::View;
 
     fn status(boots: u64, committed: u64) -> Status {

@@ -58,7 +58,7 @@ impl Histogram {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::clock::millis;
+    use crate::support::clock::millis;
 
     #[test]
     fn a_duration_falls_into_the_class_whose_bound_it_does_not_pass() {

@@ -6,7 +6,7 @@ use serde::Serialize;
 use spec::{LocalTime, Span};
 
 use super::histogram::Histogram;
-use crate::clock::{millis, to_millis};
+use crate::support::clock::{millis, to_millis};
 
 /// Minimum interval covered by a point.
 const EVERY: Span = millis(1_000);

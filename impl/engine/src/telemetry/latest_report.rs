@@ -8,10 +8,10 @@ use std::time::{Duration, Instant};
 use spec::{ServerId, Span};
 
 use super::events::{EVENTS_MAX, Events, LoggedEvent};
-use super::paths::Paths;
 use super::report::{Report, STALLED_AFTER};
-use crate::clock::millis;
-use crate::status::Standing;
+use crate::support::clock::millis;
+use crate::wire::paths::Paths;
+use crate::wire::status::Standing;
 
 /// The front ends' timeouts allow for a fail-over with this election timeout, which may take so many of them.
 const USUAL_ELECTION_TIMEOUT: Span = millis(250);

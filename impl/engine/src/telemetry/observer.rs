@@ -9,9 +9,9 @@ use super::drops::{Drops, Reason};
 use super::events::{Event, EventCounts, Events};
 use super::histogram::Histogram;
 use super::history::{Done, History, Work};
-use crate::clock::millis;
 use crate::handlers::Replica;
-use crate::status::{Health, RecoveryProgress, Standing, Verdict};
+use crate::support::clock::millis;
+use crate::wire::status::{Health, RecoveryProgress, Standing, Verdict};
 
 /// A sync that takes longer is slow.
 const SLOW_SYNC: Span = millis(100);

@@ -9,8 +9,8 @@ use super::events::EventCounts;
 use super::heartbeats::PeerReport;
 use super::histogram::Histogram;
 use super::history::Work;
-use crate::clock::millis;
-use crate::status::{Standing, Status, Verdict};
+use crate::support::clock::millis;
+use crate::wire::status::{Standing, Status, Verdict};
 
 /// A server that has not reported for this long, or whose sync has not ended, is stalled.
 pub const STALLED_AFTER: Span = millis(2_000);
@@ -134,8 +134,8 @@ pub(crate) fn verdict(status: &Status, groups: &[GroupReport], stalled: Option<S
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::status::Health;
     use crate::telemetry::sample::report;
+    use crate::wire::status::Health;
 
     #[test]
     fn a_group_without_a_quorum_is_in_the_verdict_and_disqualifies_only_its_members() {

@@ -6,8 +6,8 @@ use leasehold_transport as transport;
 use spec::{Membership, ServerId, Slot, Span, View};
 
 use super::{Drops, EventCounts, GroupReport, Histogram, PeerReport, Report, Work};
-use crate::clock::{Pace, Rates, millis};
-use crate::status::{Counters, Standing, Status, Verdict};
+use crate::support::clock::{Pace, Rates, millis};
+use crate::wire::status::{Counters, Standing, Status, Verdict};
 
 /// A leader's status.
 pub fn status() -> Status {

@@ -7,7 +7,7 @@ use std::mem::discriminant;
 use serde::{Deserialize, Serialize};
 use spec::{Delivery, Effect, Message, Record, ServerId, Slot, Timer};
 
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 
 /// An effect that a server carried out.
 #[derive(Clone, Copy, Debug)]

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use spec::{Command, LocalTime, Replica, Role, Rules, Slot, View};
 
 use super::shorten;
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 
 /// The revision of the handlers. Raise it in a release whose handlers behave differently, or whose entries are encoded differently.
 pub const HANDLERS: u32 = 1;

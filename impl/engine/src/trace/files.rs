@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use thiserror::Error;
 
 use super::{Origin, older_fields, shorten};
-use crate::private;
+use crate::support::private;
 
 /// The format's version. Version and magic number are read before anything else.
 pub(super) const FORMAT: u8 = 14;

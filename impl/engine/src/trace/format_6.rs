@@ -3,7 +3,7 @@
 use spec::{Input, Message, Slot};
 
 use super::rules::Replica;
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 
 /// The input on which the handlers of format 7 do what those of format 6 did on `input`.
 pub(super) fn equivalent(replica: &Replica, input: Input<Payload>) -> Input<Payload> {

@@ -7,7 +7,7 @@ use std::ops::Range;
 use spec::{LocalTime, ServerId, Slot, Span, View};
 
 use super::rules::RulesOf;
-use crate::clock::{millis, to_millis};
+use crate::support::clock::{millis, to_millis};
 
 /// How long two servers' leases may appear to overlap. They are compared by wall-clock time, which differs slightly between
 /// machines.

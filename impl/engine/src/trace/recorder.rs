@@ -11,9 +11,9 @@ use super::deeds::{Deed, Deeds};
 use super::facts::{Fact, HANDLERS, Witness};
 use super::files::{FRAME_HEADER_BYTES, Out, preamble, seal};
 use super::{Entry, Origin, Start, State, Time, shorten};
-use crate::clock::millis;
 use crate::handlers::Replica;
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
+use crate::support::clock::millis;
 
 /// Buffered entries are flushed when they reach this size.
 const FRAME_BYTES: usize = 64 << 10;

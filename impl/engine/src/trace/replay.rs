@@ -23,7 +23,7 @@ use super::judge::{Clocks, Fault, Judge, Lease};
 use super::rules::{Replica, RulesOf};
 use super::series::Series;
 use super::{Entry, Start, State, Time};
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 use crate::storage::checkpoint::checkpoint;
 
 /// Maximum length of a value in a report.
@@ -628,7 +628,7 @@ mod tests {
     fn a_record_of_the_start_is_not_expected_on_the_disk_before_it_is_synced() {
         // The epoch names this disk, so the start ends the recovery.
         let durable = Durable { recovering: true, ..Durable::default() };
-        let config = Cow::Owned(spec::Config::new(ServerId(0), 3, crate::clock::millis(250)));
+        let config = Cow::Owned(spec::Config::new(ServerId(0), 3, crate::support::clock::millis(250)));
         let (mut run, mut judge) = (ServerRun::new(ServerId(0), Disk::new()), Judge::default());
         let start = Start { group: 0, now: LocalTime(0), config, durable: Cow::Borrowed(&durable) };
         assert!(run.start(start, &mut judge).is_ok());

@@ -9,7 +9,7 @@ use spec::rules::Mistake;
 use spec::{Config, Paxos, Rules, Slot, Span};
 
 use crate::handlers;
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 
 /// The rules of a trace format. They answer as [`Paxos`] does, except where a later format came with another answer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]

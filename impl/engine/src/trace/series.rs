@@ -3,7 +3,7 @@
 
 use spec::{Command, Input, Message, ServerId, Slot, View};
 
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 
 /// The next input of a series, without its command.
 #[derive(Clone, Copy, Debug)]

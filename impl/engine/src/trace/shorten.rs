@@ -99,7 +99,7 @@ impl<'de> de_flavors::Flavor<'de> for Lengthening<'de> {
 #[cfg(test)]
 mod tests {
     use super::{END_BYTES, LONG_BYTES, read, write};
-    use crate::payload::Payload;
+    use crate::handlers::payload::Payload;
 
     /// Returns a value as read back from a trace, and its encoded size.
     fn traced(value: &[u8]) -> (Payload, usize) {

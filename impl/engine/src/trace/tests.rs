@@ -5,7 +5,7 @@ use spec::View;
 use super::judge::{Clocks, Judge, Lease};
 use super::rules::RulesOf;
 use super::*;
-use crate::clock::millis;
+use crate::support::clock::millis;
 
 const RULES: RulesOf = RulesOf { format: files::FORMAT };
 

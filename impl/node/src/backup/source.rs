@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::{io, thread};
 
-use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::host::NodeError;
 use leasehold_engine::storage::wal::Backup;
+use leasehold_engine::support::error::{Error, ErrorKind};
 use tokio::sync::oneshot;
 
 use super::BackupError;

@@ -3,14 +3,14 @@
 use std::net::SocketAddr;
 use std::path::Path;
 
-use leasehold_engine::names::Address;
+use leasehold_engine::wire::names::Address;
 use leasehold_transport::{MESSAGE_BYTES_MAX, SEND_BUFFER_BYTES, Udp, send_buffer_bytes};
 use rustix::fs::{Access, access};
 
 use super::{NodeConfig, Warning};
 use crate::descriptors::{self, Connections};
 use crate::memory::Limits;
-use crate::system::{self, RAISE_BUFFERS};
+use crate::platform::{self, RAISE_BUFFERS};
 
 /// Room for two of the longest messages.
 const RECEIVE_BUFFER_BYTES_MIN: usize = 2 * MESSAGE_BYTES_MAX;
@@ -24,8 +24,9 @@ impl NodeConfig {
     pub fn machine_warnings(&self) -> Vec<Warning> {
         let buffer = Udp::receive_buffer_bytes().ok().and_then(|bytes| self.small_buffer(bytes));
         let buffer = buffer.or_else(|| self.small_send_buffer(send_buffer_bytes().ok()?));
-        let data =
-            system::file_system(nearest_existing(&self.data)).ok().and_then(|name| self.copy_on_write(&name));
+        let data = platform::file_system(nearest_existing(&self.data))
+            .ok()
+            .and_then(|name| self.copy_on_write(&name));
         [
             self.unreachable(),
             buffer,

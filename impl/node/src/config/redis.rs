@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::str::FromStr;
 
-use leasehold_engine::names::{Address, NotAnAddress};
+use leasehold_engine::wire::names::{Address, NotAnAddress};
 use leasehold_transport::Role;
 use ring::digest::{SHA256, SHA256_OUTPUT_LEN, digest};
 use serde::de::Error as _;

@@ -4,8 +4,8 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use leasehold_engine::error::{Error, ErrorKind};
-use leasehold_engine::names::Address;
+use leasehold_engine::support::error::{Error, ErrorKind};
+use leasehold_engine::wire::names::Address;
 use leasehold_transport::{
     ClientKeys, Credentials, KeyFileError, PrivateKey, PublicKey, Secret, one_or_more,
 };

@@ -2,7 +2,7 @@
 
 use std::path::{Component, Path};
 
-use leasehold_engine::input::excerpt;
+use leasehold_engine::support::input::excerpt;
 use serde::de::Error as _;
 
 /// A parser's error is shortened from this length on. The list of all settings fits.

@@ -12,7 +12,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, oneshot};
 
 use super::runtime;
-use crate::system;
+use crate::platform;
 
 /// Delay after a failed accept, to avoid spinning when file descriptors run out.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -81,7 +81,7 @@ impl Drop for Listener {
 
 /// For a connection that lasts: probes its host after `idle`, and ends it when that has acknowledged nothing for `timeout`.
 pub(crate) fn keep_alive(connection: &TcpStream, idle: Duration, timeout: Duration) -> io::Result<()> {
-    system::limit_unacknowledged(connection, timeout)?;
+    platform::limit_unacknowledged(connection, timeout)?;
     set_tcp_keepidle(connection, idle)?;
     set_tcp_keepintvl(connection, PROBE_INTERVAL)?;
     Ok(set_socket_keepalive(connection, true)?)

@@ -27,11 +27,11 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
-use leasehold_engine::error::{Error, ErrorKind};
-use leasehold_engine::names::Address;
-use leasehold_engine::status::Health;
 use leasehold_engine::storage::usage::{BytesOnDisk, bytes_on_disk};
+use leasehold_engine::support::error::{Error, ErrorKind};
 use leasehold_engine::telemetry::LatestReport;
+use leasehold_engine::wire::names::Address;
+use leasehold_engine::wire::status::Health;
 use leasehold_store::kv::router::Router;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::Semaphore;
@@ -43,7 +43,7 @@ use crate::frontend::listener::{Listener, ListenerConfig};
 use crate::frontend::redis::Tls;
 use crate::frontend::usage::LatestUsage;
 use crate::handle::Handle;
-use crate::{memory, system};
+use crate::{memory, platform};
 use exposition::Format;
 use http::Answer;
 use precondition::{Preconditions, Target};
@@ -148,7 +148,7 @@ impl Page {
             refusal: "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n",
         };
         let listener = Listener::start(listener_config, move |connection| {
-            Arc::clone(&site).serve(system::limit_writes(connection, READER_TIMEOUT))
+            Arc::clone(&site).serve(platform::limit_writes(connection, READER_TIMEOUT))
         });
         listener.map(|listener| Some(Self(listener))).map_err(|source| PageError::Bind { address, source })
     }
@@ -263,7 +263,7 @@ impl Site {
                     disk: self.bytes_on_disk().await.unwrap_or_default(),
                     disk_lacking: self.latest.disk_lacking(),
                     store: self.usage.get(),
-                    memory: system::resident_bytes(std::process::id()).unwrap_or(0),
+                    memory: platform::resident_bytes(std::process::id()).unwrap_or(0),
                     memory_limit: self.memory_limit,
                     certificate_expiry: self.tls.as_deref().and_then(Tls::expiry),
                 };

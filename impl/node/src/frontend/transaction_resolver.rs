@@ -7,7 +7,7 @@ use std::future::{Future, pending};
 use std::io;
 use std::time::Duration;
 
-use leasehold_engine::status::Standing;
+use leasehold_engine::wire::status::Standing;
 use leasehold_store::kv::router::{Groups, Router};
 use leasehold_store::pending::join_all;
 use spec::shard::GroupId;

@@ -4,9 +4,9 @@ use std::fmt;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
-use leasehold_engine::clock::BootClock;
-use leasehold_engine::error::Error;
-use leasehold_engine::freshness::Era;
+use leasehold_engine::host::freshness::Era;
+use leasehold_engine::support::clock::BootClock;
+use leasehold_engine::support::error::Error;
 
 use super::Handle;
 use leasehold_store::pending::Pending;

@@ -3,9 +3,9 @@
 
 use std::path::Path;
 
-use leasehold_engine::bundle;
+use leasehold_engine::handlers::bundle;
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::host::{is_marker, is_switch_of_store};
-use leasehold_engine::payload::Payload;
 use leasehold_engine::storage::wal::{Identity, first_state_bytes};
 use leasehold_store::kv::Change;
 use leasehold_store::kv::control::Control;

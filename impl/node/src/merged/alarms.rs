@@ -1,6 +1,6 @@
 //! Notices when execution stands still, and says why.
 
-use leasehold_engine::clock::{millis, to_millis};
+use leasehold_engine::support::clock::{millis, to_millis};
 use spec::{LocalTime, Span};
 
 use super::entry::Turn;

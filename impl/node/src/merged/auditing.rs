@@ -1,8 +1,8 @@
 //! Proposes an executor's entries of the [audit](spec::internal::audit). They take turns of the first group, so every executor passes them
 //! at the same place in the merged order.
 
-use leasehold_engine::audit::{Alarms, overdue_alarm};
-use leasehold_engine::wire::GROUP;
+use leasehold_engine::host::audit::{Alarms, overdue_alarm};
+use leasehold_engine::wire::client_message::GROUP;
 use spec::internal::audit::{Need, Reporter};
 use spec::{LocalTime, ServerSet};
 

@@ -4,13 +4,13 @@ use std::any::Any;
 use std::io::{BufReader, Read as _};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use leasehold_engine::audit;
-use leasehold_engine::failure::Failure;
-use leasehold_engine::freshness::Era;
+use leasehold_engine::handlers::payload::Payload;
+use leasehold_engine::host::audit;
+use leasehold_engine::host::freshness::Era;
 use leasehold_engine::host::{Done, NodeError, Taken, frozen_state};
-use leasehold_engine::payload::Payload;
 use leasehold_engine::state_machine::{ANSWER_BYTES_MAX, Frozen, NotASnapshot, StateMachine};
 use leasehold_engine::storage::snapshot::Content;
+use leasehold_engine::wire::failure::Failure;
 use spec::{LocalTime, ServerId, Slot};
 
 use super::entry::{Position, Reply};

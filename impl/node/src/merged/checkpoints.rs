@@ -4,7 +4,7 @@
 use std::io;
 
 use leasehold_engine::server::SnapshotPolicy;
-use leasehold_engine::wire::GROUP;
+use leasehold_engine::wire::client_message::GROUP;
 use spec::internal::audit::Need;
 use spec::{ServerId, Slot};
 use tokio::sync::oneshot::Receiver;

@@ -6,12 +6,12 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::thread;
 
-use leasehold_engine::error::{Error, ErrorKind};
-use leasehold_engine::failure::Failure;
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::host::Applied;
-use leasehold_engine::names::Address;
-use leasehold_engine::payload::Payload;
-use leasehold_engine::wire::GROUP;
+use leasehold_engine::support::error::{Error, ErrorKind};
+use leasehold_engine::wire::client_message::GROUP;
+use leasehold_engine::wire::failure::Failure;
+use leasehold_engine::wire::names::Address;
 use leasehold_store::client::{self, Destination};
 use leasehold_store::pending::{Pending, wait};
 use spec::Slot;

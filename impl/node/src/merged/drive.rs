@@ -1,9 +1,9 @@
 //! How a node and the simulation drive a [`Layer`] without waiting for its machine.
 
-use leasehold_engine::clock::Clock;
 use leasehold_engine::server::{Server, Stopped};
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::storage::Storage;
+use leasehold_engine::support::clock::Clock;
 use leasehold_transport::Network;
 
 use super::background::Spawn;

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use leasehold_engine::payload::Payload;
+use leasehold_engine::handlers::payload::Payload;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use spec::internal::audit;

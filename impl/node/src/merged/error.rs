@@ -1,6 +1,6 @@
 //! Why a request of a merged cluster's client has failed.
 
-use leasehold_engine::error::{Error, ErrorKind};
+use leasehold_engine::support::error::{Error, ErrorKind};
 
 use super::queue::QUEUE_BYTES_MAX;
 

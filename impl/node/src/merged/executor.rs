@@ -4,9 +4,9 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold_engine::freshness::Publisher;
+use leasehold_engine::handlers::payload::Payload;
+use leasehold_engine::host::freshness::Publisher;
 use leasehold_engine::host::{Done, NodeError, QueryOrder, Taken};
-use leasehold_engine::payload::Payload;
 use leasehold_engine::state_machine::{Frozen, NotASnapshot};
 use spec::internal::apply::{Applier, MachineInfo, RestorePlan, Step, StoredTrust};
 use spec::internal::audit::{Audit, Outvoted};

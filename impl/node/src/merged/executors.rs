@@ -8,8 +8,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Poll;
 use std::time::Duration;
 
-use leasehold_engine::error::Error;
-use leasehold_engine::failure::AnswerTooLong;
+use leasehold_engine::support::error::Error;
+use leasehold_engine::wire::failure::AnswerTooLong;
 use leasehold_store::client::{Client, Stale};
 use leasehold_store::pending::Pending;
 

@@ -6,7 +6,7 @@ use std::marker::PhantomData;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use leasehold_engine::state_machine::{Extension, Frozen, Loader, NotASnapshot, StateMachine};
-use leasehold_engine::wire::{GROUP, USE_MERGED_CLIENT};
+use leasehold_engine::wire::client_message::{GROUP, USE_MERGED_CLIENT};
 use spec::{LocalTime, Slot};
 
 use super::entry::{Entry, Question, Reply, decode, encode};

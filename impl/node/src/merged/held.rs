@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use leasehold_engine::clock::millis;
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::host::INDEX_QUERY;
-use leasehold_engine::payload::Payload;
 use leasehold_engine::server::{Admission, Asker};
-use leasehold_engine::wire::{Ask, GROUP};
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::wire::client_message::{Ask, GROUP};
 use leasehold_store::kv;
 use spec::{LocalTime, Span};
 

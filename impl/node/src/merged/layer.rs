@@ -2,15 +2,15 @@
 
 use std::sync::{Arc, Mutex};
 
-use leasehold_engine::audit::Diverged;
-use leasehold_engine::clock::millis;
-use leasehold_engine::freshness::{Era, Freshness, Publisher};
+use leasehold_engine::handlers::payload::Payload;
+use leasehold_engine::host::audit::Diverged;
+use leasehold_engine::host::freshness::{Era, Freshness, Publisher};
+use leasehold_engine::host::trust::{LACKS_STATE, check_applier, start_applier};
 use leasehold_engine::host::{Applied, Done, NodeError, Taken};
-use leasehold_engine::payload::Payload;
 use leasehold_engine::server::{Asker, HUNG_AFTER, SnapshotPolicy, Stopped, Work};
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
-use leasehold_engine::trust::{LACKS_STATE, check_applier, start_applier};
-use leasehold_engine::wire::GROUP;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::wire::client_message::GROUP;
 use spec::internal::handover::Doubt;
 use spec::{LocalTime, ServerId, ServerSet, Slot, Span};
 

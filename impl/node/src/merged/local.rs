@@ -5,12 +5,12 @@
 
 use std::collections::VecDeque;
 
-use leasehold_engine::clock::millis;
-use leasehold_engine::failure::Failure;
-use leasehold_engine::freshness::Era;
+use leasehold_engine::handlers::payload::Payload;
+use leasehold_engine::host::freshness::Era;
 use leasehold_engine::host::{Applied, Done, NodeError, Taken};
-use leasehold_engine::payload::Payload;
-use leasehold_engine::wire::GROUP;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::wire::client_message::GROUP;
+use leasehold_engine::wire::failure::Failure;
 use spec::{LocalTime, ServerId, Slot, Span};
 
 use super::call::OwnRead;

@@ -4,9 +4,9 @@
 //! It renews a claim in that log while updates come. Another executor takes over when the renewals stop, or in an idle cluster when its
 //! server's heartbeats do. No result depends on there being only one.
 
-use leasehold_engine::clock::millis;
 use leasehold_engine::host::{Applied, NodeError};
-use leasehold_engine::wire::GROUP;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::wire::client_message::GROUP;
 use spec::{LocalTime, ServerId, Span};
 use tokio::sync::oneshot::error::TryRecvError;
 use tokio::sync::oneshot::{self, Receiver};

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use leasehold_engine::payload::Payload;
+use leasehold_engine::handlers::payload::Payload;
 use tokio::sync::oneshot::Sender;
 
 use super::entry::{Entry, encode};

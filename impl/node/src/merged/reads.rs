@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use leasehold_engine::clock::millis;
 use leasehold_engine::host::SLOW_READ_EVERY;
+use leasehold_engine::support::clock::millis;
 use spec::internal::slow_reads::SlowReads;
 use spec::{LocalTime, Span};
 

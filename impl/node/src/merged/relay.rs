@@ -1,7 +1,7 @@
 //! Asks another executor, for a server that cannot execute because it is no member, or whose copy is in doubt. A server can ask
 //! only the groups' leaders.
 
-use leasehold_engine::clock::millis;
+use leasehold_engine::support::clock::millis;
 use spec::{LocalTime, Span};
 
 use super::entry::{Question, Reply};

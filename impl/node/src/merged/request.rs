@@ -1,12 +1,12 @@
 //! The layer's requests to its own server. The server retries each until its group answers, so the layer keeps one of a kind in flight.
 
-use leasehold_engine::clock::Clock;
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::host::{Applied, Done, NodeError};
-use leasehold_engine::payload::Payload;
 use leasehold_engine::server::{Server, Stopped};
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::storage::Storage;
-use leasehold_engine::wire::GROUP;
+use leasehold_engine::support::clock::Clock;
+use leasehold_engine::wire::client_message::GROUP;
 use leasehold_transport::Network;
 use spec::internal::apply::{StoredTrust, Trust};
 use spec::internal::handover::Doubt;

@@ -2,9 +2,9 @@
 
 use std::collections::VecDeque;
 
-use leasehold_engine::clock::millis;
-use leasehold_engine::payload::Payload;
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::state_machine::ANSWER_BYTES_MAX;
+use leasehold_engine::support::clock::millis;
 use spec::{LocalTime, Slot, Span};
 
 use super::entry::{Reply, Turn};

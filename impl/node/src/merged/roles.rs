@@ -2,7 +2,7 @@
 //!
 //! Notes are no part of the replicated state. So a server that may have missed some greets, and the others answer.
 
-use leasehold_engine::wire::GROUP;
+use leasehold_engine::wire::client_message::GROUP;
 use spec::{ServerId, ServerSet};
 
 use super::entry::{Entry, Note, Version, encode};

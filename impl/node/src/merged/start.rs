@@ -1,7 +1,7 @@
 //! What an executor asks of the cluster while it cannot believe its machine's own data.
 
-use leasehold_engine::clock::millis;
-use leasehold_engine::wire::GROUP;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::wire::client_message::GROUP;
 use spec::{LocalTime, Span};
 
 use super::entry::{Entry, Question, Reply, encode};

@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use std::io::{self, BufRead, Read, Write};
 use std::sync::Arc;
 
-use leasehold_engine::payload::Payload;
+use leasehold_engine::handlers::payload::Payload;
 use serde::{Deserialize, Serialize};
 use spec::ServerId;
 use spec::internal::audit::Audit;

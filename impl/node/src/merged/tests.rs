@@ -2,8 +2,8 @@ mod cluster;
 mod copies;
 mod requests;
 
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::host::{Applied, Done};
-use leasehold_engine::payload::Payload;
 use leasehold_engine::server::SnapshotPolicy;
 use leasehold_engine::state_machine::StateMachine;
 use spec::{LocalTime, ServerId, Slot};

@@ -3,8 +3,8 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::support::error::{Error, ErrorKind};
 use leasehold_engine::telemetry::LatestReport;
 use leasehold_store::kv::{self, router::Router};
 use spec::ServerId;

@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use leasehold_engine::clock::{Clock, millis};
 use leasehold_engine::host::{Applied, NodeError};
-use leasehold_engine::rng::Rng;
 use leasehold_engine::server::Server;
 use leasehold_engine::state_machine::StateMachine;
-use leasehold_engine::status::Standing;
 use leasehold_engine::storage::Storage;
+use leasehold_engine::support::clock::{Clock, millis};
+use leasehold_engine::support::rng::Rng;
+use leasehold_engine::wire::status::Standing;
 use leasehold_store::kv::control::{Control, Inquiry, Report};
 use leasehold_store::kv::{GROUPS_MAX, Reply, Usage};
 use leasehold_transport::Network;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use leasehold_engine::members::Foundation;
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::wire::members::Foundation;
 use leasehold_store::kv::salvage::{Merged, Replay, merge};
 use leasehold_store::kv::{GROUPS_MAX, Store};
 use spec::Slot;

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
 
-use leasehold_engine::error::{Error, ErrorKind};
-use leasehold_engine::members::{explain, name};
-use leasehold_engine::names::Address;
+use leasehold_engine::support::error::{Error, ErrorKind};
+use leasehold_engine::wire::members::{explain, name};
+use leasehold_engine::wire::names::Address;
 use spec::shard::{DIRECTORY, GroupId};
 use spec::{Refusal, SERVERS_MAX, ServerId, ServerSet};
 

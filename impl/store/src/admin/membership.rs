@@ -10,8 +10,8 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use leasehold_engine::error::ErrorKind;
-use leasehold_engine::members::{Contacts, Members};
+use leasehold_engine::support::error::ErrorKind;
+use leasehold_engine::wire::members::{Contacts, Members};
 use spec::shard::{DIRECTORY, GroupId};
 use spec::{Change, Epoch, Membership, Refusal, ServerId, ServerSet};
 

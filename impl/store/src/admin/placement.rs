@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use leasehold_engine::error::{Error, ErrorKind};
-use leasehold_engine::members::{Foundation, Intent, Members};
+use leasehold_engine::support::error::{Error, ErrorKind};
+use leasehold_engine::wire::members::{Foundation, Intent, Members};
 use spec::shard::{DIRECTORY, GroupId, Move};
 use spec::{Refusal, ServerSet, Slot};
 
@@ -75,7 +75,7 @@ fn founders(
     membership.incarnations.clone_from(&present.incarnations);
     membership.incarnations.retain(|server, _| voters.contains(*server));
     founders.epoch.membership = membership;
-    founders.epoch.contacts = intent.after(&leasehold_engine::members::contacts(&first.epoch));
+    founders.epoch.contacts = intent.after(&leasehold_engine::wire::members::contacts(&first.epoch));
     Ok(founders)
 }
 

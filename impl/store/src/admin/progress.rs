@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use leasehold_engine::error::Error;
+use leasehold_engine::support::error::Error;
 use spec::shard::GroupId;
 use spec::{LocalTime, ServerId, ServerSet};
 

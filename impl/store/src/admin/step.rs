@@ -2,8 +2,8 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use leasehold_engine::members::name;
-use leasehold_engine::telemetry::Transfer;
+use leasehold_engine::wire::members::name;
+use leasehold_engine::wire::paths::Transfer;
 use spec::ServerSet;
 use spec::shard::GroupId;
 

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::host::{INDEX_QUERY, IndexAnswer};
-use leasehold_engine::members::Members;
+use leasehold_engine::support::error::{Error, ErrorKind};
+use leasehold_engine::wire::members::Members;
 use spec::shard::{DIRECTORY, GroupId};
 use spec::{Change, LocalTime, Membership, ServerId, ServerSet, Slot};
 

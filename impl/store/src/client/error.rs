@@ -3,8 +3,8 @@
 use std::io;
 use std::time::Duration;
 
-use leasehold_engine::error::{Error, ErrorKind};
-use leasehold_engine::members;
+use leasehold_engine::support::error::{Error, ErrorKind};
+use leasehold_engine::wire::members;
 use leasehold_transport::Refusal;
 use spec::Slot;
 

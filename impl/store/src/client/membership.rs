@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use leasehold_engine::clock::to_duration;
-use leasehold_engine::error::Error;
 use leasehold_engine::host::INDEX_QUERY;
-use leasehold_engine::members::Members;
+use leasehold_engine::support::clock::to_duration;
+use leasehold_engine::support::error::Error;
+use leasehold_engine::wire::members::Members;
 use spec::{LocalTime, Slot};
 
 use super::Client;

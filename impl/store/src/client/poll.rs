@@ -5,11 +5,11 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use leasehold_engine::clock::millis;
-use leasehold_engine::names::Address;
-use leasehold_engine::status::{Standing, Status};
-use leasehold_engine::telemetry::Paths;
-use leasehold_engine::wire::{Answer, Ask, GROUP, Request, Response, Settings};
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::wire::client_message::{Answer, Ask, GROUP, Request, Response, Settings};
+use leasehold_engine::wire::names::Address;
+use leasehold_engine::wire::paths::Paths;
+use leasehold_engine::wire::status::{Standing, Status};
 use spec::internal::handover::Doubt;
 use spec::{ServerId, Span};
 

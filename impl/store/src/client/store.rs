@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use leasehold_engine::error::Error;
-use leasehold_engine::members::Foundation;
+use leasehold_engine::support::error::Error;
+use leasehold_engine::wire::members::Foundation;
 use spec::shard::{DIRECTORY, GroupId, Move, Partition};
 use spec::{Refusal, ServerSet, Slot};
 

@@ -90,7 +90,7 @@ pub enum Change<B = Vec<u8>> {
     Found {
         /// Its number.
         group: GroupId,
-        /// Its members, an encoded [`Foundation`](leasehold_engine::members::Foundation).
+        /// Its members, an encoded [`Foundation`](leasehold_engine::wire::members::Foundation).
         foundation: Vec<u8>,
     },
     /// Permanently bars a group without partitions from receiving any. Sent to the first group.

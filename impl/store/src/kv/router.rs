@@ -18,7 +18,7 @@ use std::future::Future;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use leasehold_engine::error::{Error, ErrorKind};
+use leasehold_engine::support::error::{Error, ErrorKind};
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId};
 

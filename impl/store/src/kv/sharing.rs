@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use leasehold_engine::members::Foundation;
+use leasehold_engine::wire::members::Foundation;
 use serde::{Deserialize, Serialize};
 use spec::shard::{DIRECTORY, Denial, GroupId, Partition, Shard, TransactionId};
 use spec::{Epoch, Slot};

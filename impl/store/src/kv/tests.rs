@@ -1,9 +1,9 @@
 use std::collections::BTreeMap;
 
-use leasehold_engine::clock::{NANOS_PER_MILLI, millis};
 use leasehold_engine::host::switch_of_store;
-use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::support::clock::{NANOS_PER_MILLI, millis};
+use leasehold_engine::support::rng::Rng;
 use leasehold_transport::MESSAGE_BYTES_MAX;
 use spec::shard::{Move, TransactionId};
 use spec::{LocalTime, ServerId, Slot, Span};

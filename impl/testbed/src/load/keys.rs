@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 
 /// YCSB's exponent.
 const ZIPF_EXPONENT: f64 = 0.99;

@@ -4,7 +4,7 @@ use std::path::{self, Path, PathBuf};
 use std::{env, io};
 
 use leasehold_node::exit::Failure;
-use leasehold_node::system::file_system;
+use leasehold_node::platform::file_system;
 
 /// Whether a path is on a file system in memory (tmpfs or ramfs).
 ///

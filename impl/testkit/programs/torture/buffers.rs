@@ -6,7 +6,7 @@ use std::error::Error;
 use rustix::net::sockopt;
 use rustix::process::Pid;
 
-use crate::system::{force_buffers, socket_of};
+use crate::platform::{force_buffers, socket_of};
 
 /// `net.core.wmem_max` and `rmem_max` before Linux 6.18.
 const STOCK_BYTES: usize = 212_992;

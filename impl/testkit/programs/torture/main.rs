@@ -5,11 +5,11 @@
 
 mod buffers;
 mod net;
+mod platform;
 mod recipes;
 mod report;
 mod servers;
 mod storm;
-mod system;
 
 use std::error::Error;
 use std::path::PathBuf;

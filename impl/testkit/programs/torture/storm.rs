@@ -28,7 +28,7 @@ use std::time::{Duration, Instant};
 use leasehold::client::{Client, poll_group};
 use leasehold::spec::{ServerId, ServerSet};
 use leasehold::status::Status;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 use leasehold_testbed::load::{self, Load};
 
 use crate::servers::{Servers, trace};

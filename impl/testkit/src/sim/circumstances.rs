@@ -2,8 +2,8 @@
 //!
 //! These draws are no part of a plan, so that the seeds of released plans keep their runs.
 
-use leasehold_engine::clock::millis;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::support::rng::Rng;
 use spec::{Membership, Span};
 
 use super::plan::{Plan, one_of};

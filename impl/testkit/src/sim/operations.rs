@@ -17,8 +17,8 @@
 //!
 //! Clocks exceed their bound only in runs without leases, so no stale read is excused.
 
-use leasehold_engine::clock::millis;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::support::rng::Rng;
 
 use super::circumstances::Circumstances;
 use super::fault::Fault;

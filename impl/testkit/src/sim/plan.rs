@@ -1,8 +1,8 @@
 //! The parameters of a run, and how a seed gives them.
 
-use leasehold_engine::clock::millis;
 use leasehold_engine::handlers::Rules;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::support::rng::Rng;
 use leasehold_node::config::LEASE_MS_DEFAULT;
 use spec::Span;
 

@@ -16,8 +16,8 @@ use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
-use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::support::rng::Rng;
 
 use super::checks::order::Blame;
 use super::fault::Fault;

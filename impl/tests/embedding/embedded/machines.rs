@@ -16,11 +16,11 @@ use leasehold::node::{Handle, Node, Notice};
 use leasehold::spec::{LocalTime, ServerId, Slot};
 use leasehold::state_machine::{ANSWER_BYTES_MAX, NotASnapshot, StateMachine};
 use leasehold::status::Standing;
-use leasehold_engine::failure::Failure;
 use leasehold_engine::host::NodeError;
-use leasehold_engine::reason::Reason;
+use leasehold_engine::host::reason::Reason;
 use leasehold_engine::server::Stopped;
 use leasehold_engine::telemetry::Event;
+use leasehold_engine::wire::failure::Failure;
 
 use crate::support::{Cluster, TIMEOUT, wait_for, wait_until};
 

@@ -14,7 +14,7 @@ use nix::sys::socket::{
 };
 use rustix::net::{AddressFamily, bind, sockopt};
 
-use crate::system;
+use crate::platform;
 
 /// A datagram of this length needs no fragments on any path.
 const ANY_PATH_BYTES: usize = 512;
@@ -69,8 +69,8 @@ impl KernelSocket {
         } else if address.ip().is_unspecified() {
             setsockopt(&socket, Ipv4PacketInfo, &true)?;
         }
-        system::count_drops(&socket);
-        let can_segment = system::use_offload(&socket, true);
+        platform::count_drops(&socket);
+        let can_segment = platform::use_offload(&socket, true);
         bind(&socket, &address)?;
         let control = nix::cmsg_space!(in6_pktinfo, u32, i32);
         Ok(Self {
@@ -89,14 +89,14 @@ impl KernelSocket {
     }
 
     pub(super) fn stop_offload(&mut self) {
-        self.can_segment = system::use_offload(&self.socket, false);
+        self.can_segment = platform::use_offload(&self.socket, false);
     }
 
     /// Prepares for a datagram of this length. A short one fits any path, and is not worth the system calls.
     pub(super) fn allow_fragments(&mut self, is_allowed: bool, bytes: usize) {
         if self.may_fragment != is_allowed && bytes > ANY_PATH_BYTES {
             self.may_fragment = is_allowed;
-            system::allow_fragments(&self.socket, is_allowed);
+            platform::allow_fragments(&self.socket, is_allowed);
         }
     }
 
@@ -122,14 +122,14 @@ impl KernelSocket {
             for control in message.cmsgs().into_iter().flatten() {
                 match control {
                     ControlMessageOwned::Ipv4PacketInfo(info) => {
-                        at = Some(Ipv4Addr::from(system::local_address(info).s_addr.to_ne_bytes()).into());
+                        at = Some(Ipv4Addr::from(platform::local_address(info).s_addr.to_ne_bytes()).into());
                     }
                     ControlMessageOwned::Ipv6PacketInfo(info) => {
                         at = Some(Ipv6Addr::from(info.ipi6_addr.s6_addr).to_canonical());
                     }
                     other => {
-                        segment_bytes = segment_bytes.or(system::segment_bytes_in(&other));
-                        let Some(count) = system::drops_in(&other) else { continue };
+                        segment_bytes = segment_bytes.or(platform::segment_bytes_in(&other));
+                        let Some(count) = platform::drops_in(&other) else { continue };
                         let (before, total) = self.overflowed;
                         // Processors may queue datagrams in another order than they read the count.
                         let more = u64::try_from(count.wrapping_sub(before).cast_signed());
@@ -171,7 +171,7 @@ impl KernelSocket {
         u16::try_from(segment_bytes)
             .as_ref()
             .ok()
-            .and_then(system::segments_of)
+            .and_then(platform::segments_of)
             .is_some_and(|segments| self.send_with(source, to, datagrams, Some(segments)).is_ok())
     }
 
@@ -251,12 +251,12 @@ pub(super) fn with_fallback(
 }
 
 fn open(family: AddressFamily) -> io::Result<OwnedFd> {
-    system::open_udp(family, RECEIVE_BUFFER_BYTES, SEND_BUFFER_BYTES)
+    platform::open_udp(family, RECEIVE_BUFFER_BYTES, SEND_BUFFER_BYTES)
 }
 
 /// The receive buffer that a socket of this process gets, in the unit of `net.core.rmem_max`.
 pub(super) fn receive_buffer_bytes() -> io::Result<usize> {
-    Ok(sockopt::socket_recv_buffer_size(open(AddressFamily::INET)?)? / system::BUFFER_REPORTED_TIMES)
+    Ok(sockopt::socket_recv_buffer_size(open(AddressFamily::INET)?)? / platform::BUFFER_REPORTED_TIMES)
 }
 
 /// The send buffer that a socket of this process gets, in the unit of `net.core.wmem_max`.
@@ -264,7 +264,7 @@ pub(super) fn receive_buffer_bytes() -> io::Result<usize> {
 /// # Errors
 /// If no socket can be opened.
 pub fn send_buffer_bytes() -> io::Result<usize> {
-    Ok(sockopt::socket_send_buffer_size(open(AddressFamily::INET)?)? / system::BUFFER_REPORTED_TIMES)
+    Ok(sockopt::socket_send_buffer_size(open(AddressFamily::INET)?)? / platform::BUFFER_REPORTED_TIMES)
 }
 
 fn mapped(address: IpAddr) -> Ipv6Addr {

@@ -3,10 +3,10 @@
 //! That check runs far ahead of the search, so it often is the first to see harm. The harm also ends its schedule, which leaves open
 //! whether the servers would have recovered.
 
+use crate::properties::{RECOVERABILITY, bit};
 use crate::search::engine::{self, End, Found, Limits, Progress, Space};
 use crate::search::space::Worker;
 use crate::state::State;
-use crate::system::properties::{RECOVERABILITY, bit};
 use crate::system::{Action, System};
 
 /// The memory of the search for a run within the scope. It is little, because the schedule tells the harm too.

@@ -25,7 +25,7 @@ pub struct Onward {
 }
 
 /// Searches from `state` for a violation of a property, given by its index in
-/// [`PROPERTIES`](crate::system::properties::PROPERTIES).
+/// [`PROPERTIES`](crate::properties::PROPERTIES).
 pub fn onward(system: &System, state: &State, property: usize) -> Onward {
     let limits = Limits {
         threads: std::thread::available_parallelism().map_or(1, usize::from),

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use super::{Counterexample, Engine, NO_RUN, Progress, Request, explore_system, meeting};
+use crate::properties::QUESTION;
+use crate::properties::probes::Probe;
 use crate::scope::features::IN_ONE_RUN;
-use crate::system::probes::Probe;
-use crate::system::properties::QUESTION;
 use crate::system::question::Question;
 
 /// A run in the scope at this index whose last step shows the probe; `None` if there is none.

@@ -14,10 +14,10 @@ use std::time::Duration;
 
 use stateright::{Checker, Model, Property};
 
-use crate::paxos_model::{Holds, PaxosModel, always};
+use crate::properties::{BATCHES, QUESTION, bit, place};
 use crate::search::engine::{End, Found, Limits, Progress};
 use crate::state::State;
-use crate::system::properties::{BATCHES, QUESTION, bit, place};
+use crate::system::paxos_model::{Holds, PaxosModel, always};
 use crate::system::{Action, System};
 
 /// stateright does not say how much memory it takes. This much per distinct state was measured, for its table and its queue.

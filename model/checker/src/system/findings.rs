@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::System;
 use super::branch_coverage::{actions, branches};
-use super::liveness::RecoveryTimes;
+use crate::progress::RecoveryTimes;
 
 /// The probes that were reached, the branches that were exercised, whether messages were too many or wrongly dropped, and the times to recover.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]

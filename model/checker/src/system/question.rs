@@ -2,9 +2,9 @@
 
 use std::sync::{Arc, OnceLock};
 
-use super::probes::Witness;
-use super::properties::QUESTION;
 use super::{Action, System};
+use crate::properties::QUESTION;
+use crate::properties::probes::Witness;
 use crate::state::{Broken, State};
 
 /// Says of a state, in its system, whether it is as it should be.

@@ -11,8 +11,8 @@ use spec::{Effect, Message, Phase, ServerId};
 use state_sets::hash::wide_hash;
 
 use super::System;
-use super::quorums::{is_quorum, subsets};
 use crate::scope::{Scope, Value};
+use crate::state::quorums::{is_quorum, subsets};
 use crate::state::{Choice, Facts, MessageRef, Node, NodeRef};
 use crate::step::{Event, Input, Local, Stepper};
 use crate::variants::rules;

@@ -8,11 +8,11 @@
 use std::sync::atomic::AtomicBool;
 
 use model::exit::{Exit, Failure};
+use model::properties::{RECOVERABILITY, STABLE_LEADER};
 use model::search::Request;
-use model::system::properties::{RECOVERABILITY, STABLE_LEADER};
 use model::tell::recorded::Recorded;
-use model_checker::decisions::{DECISIONS, Task};
-use model_checker::sampled::Kind;
+use model_checker::integrity::{DECISIONS, Task};
+use model_checker::sample::Kind;
 use serde_json::Value;
 
 use super::summary;

@@ -6,12 +6,12 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use model::exit::{Exit, Failure};
+use model::progress::RecoveryTimes;
+use model::properties::{PROPERTIES, is_skipped};
 use model::scope::Reductions;
 use model::search::{self, Method, Outcome, Progress, Request, Verdict};
 use model::step::given::{given_inputs, note_given};
 use model::system::branch_coverage::{actions, branches};
-use model::system::liveness::RecoveryTimes;
-use model::system::properties::{PROPERTIES, is_skipped};
 use model::system::stakes::AT_STAKE;
 use serde::{Deserialize, Serialize};
 

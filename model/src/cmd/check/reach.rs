@@ -5,8 +5,8 @@ use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use model::exit::{Exit, Failure};
+use model::properties::probes::PROBES;
 use model::search::{Counterexample, Progress, Request};
-use model::system::probes::PROBES;
 use model::tell::report;
 use model::tell::saved::Saved;
 use model::tell::words;

@@ -4,9 +4,9 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use model::properties::is_skipped;
 use model::scope::{self, Scope, generated};
 use model::search::{Engine, Method, Outcome};
-use model::system::properties::is_skipped;
 use model::tell::report::{Table, grouped, trouble};
 
 use super::reference::{self, Agreed};

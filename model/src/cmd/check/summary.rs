@@ -1,9 +1,9 @@
 //! The verdict below the table of topics, and what a check of generated scopes has left uncovered.
 
+use model::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT, is_skipped};
 use model::scope::Scope;
 use model::scope::generated::{self, Coverage};
 use model::search::Outcome;
-use model::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT, is_skipped};
 use model::system::stakes::AT_STAKE;
 use model::tell::report::{self, grouped, sentence};
 use model::tell::violations::called;

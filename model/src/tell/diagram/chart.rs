@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use model_checker::decisions::Place;
+use model_checker::integrity::Place;
 use spec::{Effect, ServerSet, Slot};
 
 use crate::scope::Value;

@@ -8,11 +8,11 @@ use spec::ServerId;
 
 use super::chart::{Chosen, writes};
 use super::{CRASH, Drawing, FAINT, LEFT_MARGIN, ROW_HEIGHT, TIME};
+use crate::progress::{Happened, Lasso, Network};
 use crate::scope::Scope;
 use crate::state::Ghost;
 use crate::step::{Event, Input};
 use crate::system::System;
-use crate::system::liveness::{Happened, Lasso, Network};
 use crate::tell::lasso;
 use crate::tell::words;
 

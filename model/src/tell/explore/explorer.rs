@@ -11,7 +11,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Once, OnceLock};
 use std::thread;
 
-use crate::system::properties::{PROPERTIES, can_fail, is_skipped};
+use crate::properties::{PROPERTIES, can_fail, is_skipped};
 use serde_json::{Value, json};
 
 use super::ui::{Explanation, Listed, Selected, Trace, ask, json, path_in, start};

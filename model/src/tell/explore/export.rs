@@ -1,6 +1,6 @@
 //! A [`Recorded`] run as our own page, in one file.
 
-use model_checker::decisions::Place;
+use model_checker::integrity::Place;
 use serde_json::{Value, json};
 use spec::ServerId;
 

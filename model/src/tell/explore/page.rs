@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use crate::system::properties::RECOVERABILITY;
+use crate::properties::RECOVERABILITY;
 use crate::tell::tour::{self, CORRECT, Stop};
 use crate::tell::violations::called;
 use crate::variants::{self, Description};

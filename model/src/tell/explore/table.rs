@@ -8,8 +8,8 @@ use std::hash::Hash;
 use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
 
+use crate::properties::{BATCHES, NO_PANIC, PROPERTIES, RECOVERABILITY, REFINEMENT, demanded};
 use crate::state::{BITMAP_WORDS, Broken, Ghost, MessageRef, NodeRef, State, ones};
-use crate::system::properties::{BATCHES, NO_PANIC, PROPERTIES, RECOVERABILITY, REFINEMENT, demanded};
 use serde_json::{Value, json};
 use spec::{ServerId, View};
 

@@ -14,9 +14,9 @@ use serde::Serialize;
 use serde_json::Value;
 use stateright::Model;
 
-use super::system::HAS_LOOPBACK_NETWORK;
 use super::{Error, listen};
 use crate::tell::diagram::Picture;
+use crate::tell::explore::platform::HAS_LOOPBACK_NETWORK;
 use crate::tell::html::escaped;
 
 /// What is replaced in the page and in its script.

@@ -3,10 +3,10 @@
 use serde_json::{Value, json};
 use spec::ServerId;
 
+use crate::properties::{PROPERTIES, REFINEMENT};
 use crate::scope::Scope;
 use crate::state::{MessageRef, State};
 use crate::step::Input;
-use crate::system::properties::{PROPERTIES, REFINEMENT};
 use crate::system::{Action, System};
 use crate::tell::act::Act;
 use crate::tell::explore::broken;

@@ -6,11 +6,11 @@ use std::time::SystemTime;
 
 use super::facts;
 use crate::exit::Exit;
-use crate::machine::ast::{Machine, Statement};
 use crate::proof::obligation::Goal;
 use crate::proof::prove::{Outcome, Verdict};
 use crate::proof::report::Proved;
 use crate::proof::words::words;
+use crate::refinement::machine::ast::{Machine, Statement};
 use crate::tell::html::{Cell, escaped, page, table};
 
 /// The report of `prove`.

@@ -1,6 +1,6 @@
 //! The keys of a measurement in a cluster that has other users.
 
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 use leasehold_node::exit::Failure;
 use leasehold_store::client::{Client, Destination, StoreClient};
 use leasehold_store::kv::Listing;

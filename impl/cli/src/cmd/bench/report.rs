@@ -3,8 +3,8 @@
 use comfy_table::Table;
 use comfy_table::presets::NOTHING;
 use hdrhistogram::Histogram;
-use leasehold_engine::names::Address;
-use leasehold_engine::status::{Counters, Standing, Status};
+use leasehold_engine::wire::names::Address;
+use leasehold_engine::wire::status::{Counters, Standing, Status};
 use leasehold_store::client::Destination;
 use leasehold_testbed::load::Measured;
 use leasehold_testbed::testbed::BenchDirectory;

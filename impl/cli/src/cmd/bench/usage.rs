@@ -4,10 +4,10 @@ use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use leasehold_node::system::resident_bytes;
+use leasehold_node::platform::resident_bytes;
 use leasehold_testbed::testbed::processor_time;
 
-use crate::cmd::system;
+use crate::cmd::platform;
 
 /// Memory sampling interval.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -36,7 +36,7 @@ impl Usage {
             at: Instant::now(),
             load: processor_time("self"),
             servers: servers.iter().map(|id| processor_time(&id.to_string())).collect(),
-            machine: system::machine_times().and_then(|stat| Machine::parse(&stat)),
+            machine: platform::machine_times().and_then(|stat| Machine::parse(&stat)),
         }
     }
 

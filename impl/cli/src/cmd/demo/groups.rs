@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use leasehold_engine::error::Error;
-use leasehold_engine::rng::Rng;
-use leasehold_engine::status::Standing;
+use leasehold_engine::support::error::Error;
+use leasehold_engine::support::rng::Rng;
+use leasehold_engine::wire::status::Standing;
 use leasehold_node::exit::Failure;
 use leasehold_store::client::{StoreClient, poll_group};
 use leasehold_store::kv::{Action, Outcome as Done, Step};

@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 
 use comfy_table::Table;
 use comfy_table::presets::NOTHING;
-use leasehold_engine::clock::to_millis;
-use leasehold_engine::members::name;
+use leasehold_engine::support::clock::to_millis;
+use leasehold_engine::wire::members::name;
 use spec::{Slot, View};
 
 use super::{Diagnosis, advice::Advice, state_name};

@@ -10,7 +10,7 @@
 
 use std::io::{self, BufRead, Read, Write};
 
-use leasehold_engine::input::excerpt;
+use leasehold_engine::support::input::excerpt;
 use leasehold_node::exit::{Exit, Failure};
 use serde::{Deserialize, Serialize};
 use spec::Slot;

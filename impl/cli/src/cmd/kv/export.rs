@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
-use leasehold_engine::error::Error;
+use leasehold_engine::support::error::Error;
 use leasehold_node::exit::Failure;
 use leasehold_store::client::Client;
 use leasehold_store::client::feed::{self, Export, Pair, Scratch};

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
-use leasehold_engine::error::Error;
+use leasehold_engine::support::error::Error;
 use leasehold_node::exit::{Exit, Failure};
 use leasehold_store::client;
 use leasehold_store::client::{REQUEST_BYTES_MAX, StoreClient};

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use leasehold_node::exit::Failure;
 use tempfile::NamedTempFile;
 
-use crate::cmd::system::{copy_acl, sync_output};
+use crate::cmd::platform::{copy_acl, sync_output};
 
 /// How many bytes are collected before a write.
 const BUFFER_BYTES: usize = 64 * 1024;

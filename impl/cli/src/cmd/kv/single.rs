@@ -4,8 +4,8 @@ use std::io::{self, IsTerminal, Write};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use leasehold_engine::error::{Error, ErrorKind};
-use leasehold_engine::names::Address;
+use leasehold_engine::support::error::{Error, ErrorKind};
+use leasehold_engine::wire::names::Address;
 use leasehold_node::exit::{Exit, Failure};
 use leasehold_store::client;
 use leasehold_store::client::{Client, Stale, StoreClient};

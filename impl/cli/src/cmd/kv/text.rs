@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Write};
 
-use leasehold_engine::input::excerpt;
+use leasehold_engine::support::input::excerpt;
 pub(super) use leasehold_store::client::feed::Pair;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::{Map, Value};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use leasehold_engine::members::name;
+use leasehold_engine::wire::members::name;
 use spec::ServerId;
 use spec::internal::handover::Doubt;
 

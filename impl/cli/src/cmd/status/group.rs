@@ -3,12 +3,12 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
-use leasehold_engine::clock::to_duration;
-use leasehold_engine::error::ErrorKind;
-use leasehold_engine::members::Members;
-use leasehold_engine::status::{CATCHING_UP_AFTER, Health, Standing, Status, Verdict};
-use leasehold_engine::telemetry::Paths;
-use leasehold_engine::wire::GROUP;
+use leasehold_engine::support::clock::to_duration;
+use leasehold_engine::support::error::ErrorKind;
+use leasehold_engine::wire::client_message::GROUP;
+use leasehold_engine::wire::members::Members;
+use leasehold_engine::wire::paths::Paths;
+use leasehold_engine::wire::status::{CATCHING_UP_AFTER, Health, Standing, Status, Verdict};
 use leasehold_node::exit::Failure;
 use leasehold_store::client::poll::poll_groups;
 use leasehold_store::client::{Client, Destination};

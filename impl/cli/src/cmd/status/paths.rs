@@ -3,10 +3,10 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
-use leasehold_engine::clock::{to_duration, to_millis};
-use leasehold_engine::status::CATCHING_UP_AFTER;
-use leasehold_engine::telemetry::{Path, Paths};
-use leasehold_engine::wire::GROUP;
+use leasehold_engine::support::clock::{to_duration, to_millis};
+use leasehold_engine::wire::client_message::GROUP;
+use leasehold_engine::wire::paths::{Path, Paths};
+use leasehold_engine::wire::status::CATCHING_UP_AFTER;
 use leasehold_node::exit::Failure;
 use leasehold_store::client::Destination;
 use leasehold_store::client::poll::poll_paths;

@@ -6,9 +6,9 @@ use std::net::SocketAddr;
 use leasehold_transport::Peer;
 use spec::LocalTime;
 
+use crate::handlers::payload::Payload;
 use crate::host::backlog::WAITING_BYTES_MAX;
-use crate::payload::Payload;
-use crate::wire::{Ask, Request};
+use crate::wire::client_message::{Ask, Request};
 
 /// What becomes of a request from the network.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

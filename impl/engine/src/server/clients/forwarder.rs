@@ -7,14 +7,14 @@ use std::net::SocketAddr;
 use leasehold_transport::{Network, PacedSocket};
 use spec::{LocalTime, SessionId};
 
-use crate::failure::Failure;
+use crate::handlers::payload::Payload;
 use crate::host::backlog::WAITING_BYTES_MAX;
 use crate::host::callers::Callers;
 use crate::host::{Done, NodeError};
-use crate::payload::Payload;
-use crate::rng::Rng;
-use crate::session::{Operation, Outcome, Session};
-use crate::wire::{Request, Response};
+use crate::support::rng::Rng;
+use crate::wire::client_message::{Request, Response};
+use crate::wire::failure::Failure;
+use crate::wire::session::{Operation, Outcome, Session};
 
 /// Maximum requests in flight.
 const SESSIONS_MAX: usize = 64;
@@ -254,7 +254,7 @@ mod tests {
     use tokio::sync::oneshot;
 
     use super::*;
-    use crate::wire::{Answer, Ask};
+    use crate::wire::client_message::{Answer, Ask};
 
     const NOW: LocalTime = LocalTime(0);
 

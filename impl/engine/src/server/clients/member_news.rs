@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 
 use spec::{LocalTime, Slot, Span};
 
-use crate::clock::millis;
+use crate::support::clock::millis;
 
 /// The interval at which an active client asks for the members.
 pub const MEMBERS_POLL_EVERY: Span = millis(5_000);

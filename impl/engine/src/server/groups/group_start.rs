@@ -7,16 +7,16 @@ use spec::internal::numbers;
 use spec::{Config, Effects, Input, LocalTime, Membership, Record, Slot, View};
 
 use super::group::Group;
-use crate::freshness::Publisher;
+use crate::handlers::payload::Payload;
 use crate::handlers::{self, Call};
 use crate::host::Host;
 use crate::host::barriers::Purpose;
 use crate::host::follower_reads::FollowerReads;
+use crate::host::freshness::Publisher;
 use crate::host::local_proposals::LocalProposals;
 use crate::host::local_reads::LocalReads;
 use crate::host::provenance::last_update;
-use crate::members::{self, Foundation};
-use crate::payload::Payload;
+use crate::host::trust::{LACKS_STATE, owner, start_applier};
 use crate::server::error::GroupError;
 use crate::server::peers::peer_table::Peers;
 use crate::server::protocol::execute::Io;
@@ -26,7 +26,7 @@ use crate::state_machine::StateMachine;
 use crate::storage::Storage;
 use crate::storage::checkpoint::{self, Start};
 use crate::storage::snapshot::Verified;
-use crate::trust::{LACKS_STATE, owner, start_applier};
+use crate::wire::members::{self, Foundation};
 
 /// What a group starts from.
 pub(crate) struct GroupStart<'a, S> {

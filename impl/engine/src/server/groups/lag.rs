@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 
 use spec::{LocalTime, Slot};
 
-use crate::status::CATCHING_UP_AFTER;
+use crate::wire::status::CATCHING_UP_AFTER;
 
 /// How many readings are kept: at one a heartbeat, they reach back beyond the oldest status that counts.
 const READINGS_MAX: usize = 16;
@@ -35,7 +35,7 @@ impl Chosen {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::clock::millis;
+    use crate::support::clock::millis;
 
     #[test]
     fn a_server_is_catching_up_by_how_long_it_has_lacked_a_slot_and_not_by_how_many() {

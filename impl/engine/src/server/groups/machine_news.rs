@@ -5,17 +5,17 @@ use leasehold_transport::Network;
 use spec::{LocalTime, ServerId};
 
 use super::group::Group;
-use crate::clock::Clock;
 use crate::host::Reply;
 use crate::host::index_query::{INDEX_QUERY, IndexAnswer};
-use crate::peer_message::{News, PeerMessage};
 use crate::server::core::Core;
 use crate::server::peers::endpoint::Endpoint;
 use crate::server::protocol::delays::BELIEVED_FOR;
 use crate::server::protocol::delays::HUNG_AFTER;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
-use crate::wire::{Answer, Ask, Request, Response};
+use crate::support::clock::Clock;
+use crate::wire::client_message::{Answer, Ask, Request, Response};
+use crate::wire::peer_message::{News, PeerMessage};
 
 impl<S: StateMachine> Group<S> {
     pub(crate) fn on_doubt(&mut self, from: ServerId, now: LocalTime) {

@@ -5,7 +5,7 @@
 
 use spec::{Record, Slot};
 
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 
 /// The total progress of all groups after which the tombstone is logged again, in thousandths of a snapshot interval.
 const LOGGED_EVERY: u64 = 1000;

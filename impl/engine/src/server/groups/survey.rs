@@ -12,13 +12,13 @@ use super::directory::members;
 use super::group::Group;
 use super::group_table::GroupTable;
 use super::lag::Chosen;
-use crate::peer_message::PeerMessage;
 use crate::server::peers::endpoint::Endpoint;
 use crate::server::protocol::delays::BELIEVED_FOR;
 use crate::state_machine::StateMachine;
-use crate::status::{CATCHING_UP_AFTER, Standing, Status};
 use crate::telemetry::SILENT_AFTER;
-use crate::wire::{Ask, GROUP, Request};
+use crate::wire::client_message::{Ask, GROUP, Request};
+use crate::wire::peer_message::PeerMessage;
+use crate::wire::status::{CATCHING_UP_AFTER, Standing, Status};
 
 /// An answer counts only if it comes within so many rounds.
 const ROUNDS_MAX: u64 = 8;

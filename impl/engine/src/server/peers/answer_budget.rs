@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use spec::{Command, Config, DiskLoss, Message, ServerId};
 
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 
 /// Whether the answer may be a long list of values, and the sender soon asks again. `Tell` is not among these: its sender backs off.
 pub(crate) fn may_ask_for_values(message: &Message<Payload>) -> bool {

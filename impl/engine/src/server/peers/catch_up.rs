@@ -10,7 +10,7 @@ use spec::{LocalTime, Slot, Span};
 
 use super::delivery::{chosen_key, proposal_key};
 use crate::handlers::Replica;
-use crate::telemetry::paths::Progress;
+use crate::wire::paths::Progress;
 
 /// The most ranges that are kept. The highest are asked for again later.
 const RANGES_MAX: usize = 64;

@@ -9,7 +9,7 @@
 
 use spec::Span;
 
-use crate::clock::{Pace, RateMeter, Rates, Sample, millis};
+use crate::support::clock::{Pace, RateMeter, Rates, Sample, millis};
 
 /// How long the rates must be proved to be within the bound before a clock is trusted again.
 pub const AGREE_FOR: Span = millis(10_000);

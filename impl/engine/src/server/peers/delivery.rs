@@ -5,10 +5,10 @@ use std::mem::discriminant;
 use leasehold_transport::{Key, Priority};
 use spec::{DiskLoss, Message, Slot, View};
 
-use crate::payload::Payload;
-use crate::peer_message::PeerMessage;
-use crate::session::request_key;
-use crate::wire::{Answer, Ask, Edition, Request, Response};
+use crate::handlers::payload::Payload;
+use crate::wire::client_message::{Answer, Ask, Edition, Request, Response};
+use crate::wire::peer_message::PeerMessage;
+use crate::wire::session::request_key;
 
 /// A snapshot is sent in pieces that end at multiples of this.
 pub(crate) const PIECE_BYTES: u64 = 16 << 10;
@@ -119,7 +119,7 @@ mod tests {
     use spec::{Epoch, Membership, ServerId, ServerSet};
 
     use super::*;
-    use crate::members::Members;
+    use crate::wire::members::Members;
 
     #[test]
     fn members_repeat_an_earlier_answer_only_if_they_tell_a_client_nothing_new() {

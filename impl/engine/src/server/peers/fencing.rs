@@ -4,10 +4,10 @@ use spec::internal::fencing::{OwnLog, Starts, concerns};
 use spec::{LocalTime, ServerId, Span};
 use thiserror::Error;
 
-use crate::clock::millis;
-use crate::generation::Generation;
 use crate::storage::{Storage, StorageError};
-use crate::wire::{Fenced, LogExtent};
+use crate::support::clock::millis;
+use crate::wire::client_message::{Fenced, LogExtent};
+use crate::wire::generation::Generation;
 
 /// Interval between reports of the log's extent.
 const TELL_EVERY: Span = millis(500);

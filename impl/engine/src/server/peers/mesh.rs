@@ -6,10 +6,10 @@ use spec::internal::timeouts::Link;
 use spec::{Config, LocalTime, ServerId, ServerSet, Span};
 
 use super::timeliness::{Round, Timeliness};
-use crate::peer_message::SyncTimes;
 use crate::server::protocol::delays::HEARD_WITHIN;
 use crate::telemetry::SILENT_AFTER;
-use crate::telemetry::paths::Paths;
+use crate::wire::paths::Paths;
+use crate::wire::peer_message::SyncTimes;
 
 /// A path counts as broken after so many heartbeats. Until then, this server may just be the last to notice a stop or a start.
 const BROKEN_HEARTBEATS: u32 = 4;
@@ -73,8 +73,8 @@ impl Mesh {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::clock::millis;
-    use crate::telemetry::paths::Path;
+    use crate::support::clock::millis;
+    use crate::wire::paths::Path;
 
     fn paths(to: u8, from: [(u8, bool); 2], ms: i64) -> Paths {
         let path = |(from, is_heard)| Path {

@@ -17,15 +17,16 @@ use spec::{Incarnation, LocalTime, Message, ServerId, ServerSet, Slot};
 use super::clocks::{Finding, PeerClock};
 use super::endpoint::Endpoint;
 use super::fencing::{FencedOff, OwnStart};
-use crate::clock::Pace;
-use crate::generation::Generation;
-use crate::payload::Payload;
-use crate::peer_message::{News, PeerMessage};
-use crate::settings::Settings;
-use crate::status::Status;
-use crate::telemetry::paths::Path;
-use crate::telemetry::{Event, Heartbeat, Heartbeats, PeerReport, Reachability};
-use crate::wire::{Fenced, GROUP};
+use crate::handlers::payload::Payload;
+use crate::support::clock::Pace;
+use crate::telemetry::{Event, Heartbeats, PeerReport, Reachability};
+use crate::wire::client_message::{Fenced, GROUP};
+use crate::wire::generation::Generation;
+use crate::wire::heartbeat::Heartbeat;
+use crate::wire::paths::Path;
+use crate::wire::peer_message::{News, PeerMessage};
+use crate::wire::settings::Settings;
+use crate::wire::status::Status;
 
 #[derive(Debug, Default)]
 struct Peer {

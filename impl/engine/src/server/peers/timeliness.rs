@@ -3,8 +3,8 @@
 use spec::internal::timely_limit;
 use spec::{Config, ServerId, Span};
 
-use crate::clock::{NANOS_PER_MILLI, to_millis};
 use crate::server::protocol::delays::SCHEDULING;
+use crate::support::clock::{NANOS_PER_MILLI, to_millis};
 
 /// An answer may wait for the sync that is running, and then for its own.
 const SYNCS: i64 = 2;
@@ -73,7 +73,7 @@ mod tests {
     use std::assert_matches;
 
     use super::*;
-    use crate::clock::millis;
+    use crate::support::clock::millis;
 
     fn lease(ms: i64) -> Config {
         Config::new(ServerId(0), 3, millis(ms))

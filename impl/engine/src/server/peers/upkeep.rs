@@ -9,12 +9,9 @@ use spec::internal::timeouts;
 use spec::{Command, Input, LocalTime, ServerId, ServerSet, Slot};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
-use crate::clock::Clock;
+use crate::host::reason::{OtherCluster, Reason};
+use crate::host::trust::check_applier;
 use crate::host::{Applied, NodeError};
-use crate::members::Contact;
-use crate::names::Address;
-use crate::peer_message::{News, PeerMessage};
-use crate::reason::{OtherCluster, Reason};
 use crate::server::clients::local;
 use crate::server::core::Core;
 use crate::server::error::Stopped;
@@ -22,10 +19,14 @@ use crate::server::groups::group::Group;
 use crate::server::groups::membership;
 use crate::server::report;
 use crate::state_machine::StateMachine;
-use crate::status::Standing;
 use crate::storage::{Storage, StorageError};
-use crate::telemetry::{Heartbeat, verdict};
-use crate::trust::check_applier;
+use crate::support::clock::Clock;
+use crate::telemetry::verdict;
+use crate::wire::heartbeat::Heartbeat;
+use crate::wire::members::Contact;
+use crate::wire::names::Address;
+use crate::wire::peer_message::{News, PeerMessage};
+use crate::wire::status::Standing;
 
 /// Follows changes of the members.
 #[derive(Debug, Default)]

@@ -4,14 +4,14 @@
 use leasehold_transport::Network;
 use spec::{Command, Input};
 
-use crate::bundle;
-use crate::clock::Clock;
+use crate::handlers::bundle;
+use crate::handlers::payload::Payload;
 use crate::host::ReplyTo;
-use crate::payload::Payload;
 use crate::server::core::Core;
 use crate::server::groups::group::Batches;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
+use crate::support::clock::Clock;
 
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Core<C, D, N, S> {
     pub(crate) fn batch_command(&mut self, id: u16, command: Command<Payload>) {

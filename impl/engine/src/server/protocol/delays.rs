@@ -6,12 +6,12 @@ use spec::internal::timeouts::{Forwarded, Stall};
 use spec::{LocalTime, Message, Role, ServerId, ServerSet, Slot, Span};
 
 use super::read_rounds::ReadRounds;
-use crate::clock::millis;
 use crate::handlers::Replica;
-use crate::payload::Payload;
-use crate::peer_message::SyncTimes;
+use crate::handlers::payload::Payload;
 use crate::server::peers::delivery::{self, proposal_key};
 use crate::server::peers::endpoint::Endpoint;
+use crate::support::clock::millis;
+use crate::wire::peer_message::SyncTimes;
 
 /// A peer's word counts until it has missed two heartbeats.
 pub(crate) const HEARD_WITHIN: Span = millis(600);

@@ -8,12 +8,12 @@ use spec::internal::timeouts;
 use spec::{Command, Input, LocalTime, ServerId, ServerSet, Span};
 
 use super::delays::HUNG_AFTER;
-use crate::clock::{Clock, millis};
-use crate::peer_message::{News, PeerMessage};
 use crate::server::core::Core;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
-use crate::wire::{Answer, GROUP};
+use crate::support::clock::{Clock, millis};
+use crate::wire::client_message::{Answer, GROUP};
+use crate::wire::peer_message::{News, PeerMessage};
 
 /// How long a home server must be ready before it gets the leadership back, so that a flapping server does not lead.
 const HOME_AFTER: Span = millis(5_000);

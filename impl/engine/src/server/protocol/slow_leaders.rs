@@ -5,7 +5,7 @@ use litemap::LiteMap;
 use spec::{LocalTime, ServerId, ServerSet, Span};
 
 use super::delays::BELIEVED_FOR;
-use crate::clock::millis;
+use crate::support::clock::millis;
 
 /// The first back-off. Each return to a server that is still slow costs its clients a pause of over a second.
 const BACKOFF_MIN: Span = millis(15_000);

@@ -3,11 +3,11 @@
 use leasehold_transport::Network;
 
 use super::execute::Io;
-use crate::clock::{Clock, Steady};
 use crate::server::groups::group::Group;
 use crate::server::groups::group_table::GroupTable;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
+use crate::support::clock::{Clock, Steady};
 
 /// Writes the trace, if any, when due. Starts a new file once the current one is long enough.
 pub(crate) fn advance<C: Clock, D: Storage, N: Network, S: StateMachine>(

@@ -2,7 +2,7 @@
 
 use spec::{LocalTime, Span};
 
-use crate::clock::millis;
+use crate::support::clock::millis;
 
 const PAUSE_MIN: Span = millis(1_000);
 const PAUSE_MAX: Span = millis(60_000);

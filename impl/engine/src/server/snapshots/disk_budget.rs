@@ -15,12 +15,12 @@
 
 use spec::{LocalTime, Span};
 
-use crate::clock::millis;
 use crate::server::groups::group::Group;
 use crate::server::groups::group_table::GroupTable;
 use crate::server::protocol::journal::Journal;
 use crate::state_machine::StateMachine;
 use crate::storage::{Space, Storage, StorageError};
+use crate::support::clock::millis;
 
 /// How often the disk is looked at while the log grows little. Other programs may fill it too.
 const LOOK_EVERY: Span = millis(250);

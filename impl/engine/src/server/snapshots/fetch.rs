@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 
 use spec::{LocalTime, ServerId, Slot, Span};
 
-use crate::clock::millis;
-use crate::payload::Payload;
-use crate::wire::{Edition, SnapshotAsk, SnapshotPiece};
+use crate::handlers::payload::Payload;
+use crate::support::clock::millis;
+use crate::wire::client_message::{Edition, SnapshotAsk, SnapshotPiece};
 
 /// How far ahead of the receiver a source sends: the largest congestion window.
 pub(crate) const AHEAD_BYTES_MAX: u64 = 16 << 20;
@@ -262,7 +262,7 @@ mod tests {
         #[needs::long]
         #[test]
         fn a_snapshot_arrives_whole_however_its_pieces_are_lost_repeated_and_mixed(seed in any::<u64>()) {
-            let mut rng = crate::rng::Rng::seeded(seed);
+            let mut rng = crate::support::rng::Rng::seeded(seed);
             let body = content().encode();
             let mut fetching = Fetching::new(SOURCE, Slot(5), NOW);
             let mut flying = Vec::new();

@@ -9,7 +9,7 @@ use crate::state_machine::{Loader, NotASnapshot};
 use crate::storage::snapshot::{Body, State, Verified};
 use crate::storage::task::{Task, discard};
 use crate::storage::{Blob, Storage};
-use crate::wire::Edition;
+use crate::wire::client_message::Edition;
 
 /// Why a fetched snapshot is of no use.
 #[derive(Debug)]

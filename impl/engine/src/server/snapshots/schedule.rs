@@ -490,7 +490,7 @@ impl Write for Counted<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::clock::millis;
+    use crate::support::clock::millis;
 
     #[test]
     fn while_a_snapshot_is_being_written_no_other_of_the_group_is_begun() {

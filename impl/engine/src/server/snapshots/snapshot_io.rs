@@ -5,7 +5,6 @@ use leasehold_transport::Network;
 use spec::{LocalTime, Slot};
 
 use super::disk_budget;
-use crate::peer_message::PeerMessage;
 use crate::server::groups::group::Group;
 use crate::server::groups::group_table::GroupTable;
 use crate::server::protocol::execute::Io;
@@ -16,6 +15,7 @@ use crate::state_machine::{NotASnapshot, StateMachine};
 use crate::storage::snapshot::{State, Verified};
 use crate::storage::task::discard;
 use crate::storage::{Storage, WrittenSnapshot};
+use crate::wire::peer_message::PeerMessage;
 
 /// Values that a snapshot covers are kept for peers while the log in memory is below twice all states and this many intervals.
 const KEPT_INTERVALS_MAX: u64 = 3;

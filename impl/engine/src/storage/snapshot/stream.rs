@@ -9,7 +9,7 @@ use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use super::{Content, Unusable};
 use crate::state_machine::{Frozen, Loader, NotASnapshot, StateMachine};
 use crate::storage::blob::Blob;
-use crate::wire::Edition;
+use crate::wire::client_message::Edition;
 
 /// The size of a read or write.
 const BUFFER_BYTES: usize = 256 << 10;

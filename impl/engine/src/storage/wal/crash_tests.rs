@@ -16,9 +16,9 @@ use tempfile::TempDir;
 use super::faults::{self, Call};
 use super::tests::begun;
 use super::{Damage, Identity, Log, LogError, LogOptions, Opened, replay, segment};
-use crate::error::ErrorKind;
-use crate::payload::Payload;
-use crate::rng::Rng;
+use crate::handlers::payload::Payload;
+use crate::support::error::ErrorKind;
+use crate::support::rng::Rng;
 
 #[cfg(target_os = "linux")]
 use {std::os::unix::fs::symlink, std::path::PathBuf};

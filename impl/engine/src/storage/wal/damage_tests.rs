@@ -12,8 +12,8 @@ use super::tests::{
     read, small_log, vote, write,
 };
 use super::{Damage, DamagedRange, LogOptions, replay};
-use crate::error::ErrorKind;
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
+use crate::support::error::ErrorKind;
 
 /// Checks that the records read from a damaged log are those written, and that the missing ones are reported.
 pub(super) fn assert_accounts(found: &Replay, written: &Records, what: &str) {

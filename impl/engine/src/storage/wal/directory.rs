@@ -5,7 +5,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use crate::storage::usage::NEXT_SEGMENT;
-use crate::{input, private};
+use crate::support::{input, private};
 
 /// The lock file's name. The file stays when the lock is released; it is empty until a log has been opened.
 pub(super) const LOCK: &str = "lock";

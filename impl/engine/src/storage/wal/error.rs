@@ -4,8 +4,8 @@ use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::error::{Error, ErrorKind};
 use crate::storage::identity::Identity;
+use crate::support::error::{Error, ErrorKind};
 
 /// The kind of damage to a part of the log that was once durable.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

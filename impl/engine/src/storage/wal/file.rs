@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use super::direct;
 #[cfg(test)]
 use super::faults::{self, Call};
-use crate::{private, system};
+use crate::support::{platform, private};
 
 /// How a file gets its zeros.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -50,7 +50,7 @@ impl DataFile {
     ) -> io::Result<()> {
         // What the file holds already must be overwritten in any case.
         let end = self.bytes()?.max(from);
-        if zeros == Zeros::Reserved && end < to && system::reserve(&self.file, end, to) {
+        if zeros == Zeros::Reserved && end < to && platform::reserve(&self.file, end, to) {
             #[cfg(test)]
             faults::call(Call::Write(
                 self.path.clone(),
@@ -74,7 +74,7 @@ impl DataFile {
 
     /// Whether its path now names another file, or none.
     pub(super) fn is_gone(&self) -> bool {
-        match system::names(&self.path, &self.file) {
+        match platform::names(&self.path, &self.file) {
             Ok(is_named) => !is_named,
             Err(error) => matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory),
         }

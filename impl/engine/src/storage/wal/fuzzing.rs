@@ -3,7 +3,7 @@
 use super::format::{
     self, FRAME_HEADER_BYTES, FrameKind, Label, Position, SEGMENT_HEADER_BYTES, SegmentHeader, seed,
 };
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 use crate::storage::identity::Identity;
 
 /// The offset of the body length in a frame's header.

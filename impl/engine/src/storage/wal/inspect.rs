@@ -15,7 +15,7 @@ use super::lock::{self, Holder};
 use super::replay::{self, Replay, SegmentState, SegmentSummary, TornTail};
 use super::segment::{self, path_of, segments_in};
 use super::snapshots::{self, SnapshotSummary};
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 use crate::storage::identity::Identity;
 
 /// Maximum attempts to read a running server's log: a write in progress looks like a torn write or damage.

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use super::directory::{LOCK, read_note};
 use super::error::LogError;
-use crate::private;
+use crate::support::private;
 
 /// Attempts to take the lock. A process that only [looks](look) holds it briefly, as does a child of the last holder that has not
 /// yet called `exec`.

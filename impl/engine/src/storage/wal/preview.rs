@@ -6,7 +6,7 @@ use spec::{Incarnation, Record};
 
 use super::replay::{Replay, replay_into};
 use super::snapshots::{self, snapshot_path, snapshots_in};
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 use crate::storage::identity::Identity;
 
 /// The records that can be read, and the disk's incarnation. What is wrong with the log is left for its opening to report.

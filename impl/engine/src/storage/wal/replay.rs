@@ -31,7 +31,7 @@ use super::sector_sums::SectorSums;
 use super::segment::{path_of, read, segments_in};
 use super::snapshots::Marks;
 use super::summary::{Summary, Totals};
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 use crate::storage::identity::Identity;
 
 /// The remains of a write interrupted by a crash. It was never synced, so no message that depends on it was sent. A disk

@@ -11,7 +11,7 @@ use super::faults::{self, Call};
 use super::format::SECTOR_BYTES;
 use super::tests::{IDENTITY, open};
 use super::{Damage, Log, LogError, LogOptions, replay, segment};
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 
 const OPTIONS: LogOptions = LogOptions { segment_bytes: 8192, zero_fill_bytes: 8192 };
 /// Slots from snapshot to snapshot.

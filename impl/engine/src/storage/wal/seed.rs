@@ -9,9 +9,9 @@ use super::directory::own_files;
 use super::error::LogError;
 use super::snapshots::{self, DataDir};
 use super::{Log, begin, file, lineage, settings};
-use crate::settings::Settings;
 use crate::state_machine::Frozen;
 use crate::storage::identity::Identity;
+use crate::wire::settings::Settings;
 
 /// What all founders of a cluster begin with.
 pub struct Seed {

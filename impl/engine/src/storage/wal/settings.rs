@@ -16,9 +16,9 @@ use super::directory::read_note;
 use super::error::LogError;
 use super::file::{self, DataFile};
 use super::segment::sync_directory;
-use crate::error::{Error, ErrorKind};
-use crate::payload::Payload;
-use crate::settings::Settings;
+use crate::handlers::payload::Payload;
+use crate::support::error::{Error, ErrorKind};
+use crate::wire::settings::Settings;
 
 const FILE: &str = "settings";
 /// In directories that predate the settings file: the number of groups, unless it was 1.

@@ -13,9 +13,9 @@ use super::faults::{self, Call};
 use super::segment::{path_of, segments_in};
 use super::tests::{begin_snapshot, open, vote};
 use super::{Log, LogError, LogOptions};
-use crate::error::ErrorKind;
 use crate::storage::WrittenSnapshot;
 use crate::storage::snapshot::Content;
+use crate::support::error::ErrorKind;
 
 #[cfg(target_os = "linux")]
 use {super::tests::PLAIN, std::fs::File, std::path::PathBuf, std::thread};

@@ -35,7 +35,8 @@ pub(super) struct NextSegment {
 
 impl Log {
     pub(super) fn look_at_space(&self) -> Option<Space> {
-        let (available, total) = crate::system::disk_bytes(&self.dir).filter(|&(_, total)| total > 0)?;
+        let (available, total) =
+            crate::support::platform::disk_bytes(&self.dir).filter(|&(_, total)| total > 0)?;
         // A user's quota shows only in a refusal.
         let free = if self.is_refused { 0 } else { available };
         let is_trimming = self.trims || self.snapshot_writer.is_trimming();

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use spec::{Durable, Record, Slot};
 
 use super::format::{self, FRAME_HEADER_BYTES, FrameKind, Label, Position};
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 use crate::storage::checkpoint::checkpoint;
 
 /// Running totals of one group's records.

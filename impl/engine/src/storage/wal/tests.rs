@@ -19,10 +19,10 @@ use super::{
     Damage, DamagedRange, Identity, Log, LogError, LogOptions, Opened, examine, faults, format, replay,
     segment,
 };
-use crate::error::ErrorKind;
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 use crate::storage::Storage;
 use crate::storage::snapshot::Content;
+use crate::support::error::ErrorKind;
 
 pub(super) type Records = Vec<(u16, Record<Payload>)>;
 

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use leasehold_engine::telemetry::LatestReport;
-use leasehold_engine::wire::GROUP;
+use leasehold_engine::wire::client_message::GROUP;
 use leasehold_store::kv::router::Router;
 use leasehold_transport::{Role, Udp};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex};

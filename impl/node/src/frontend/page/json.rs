@@ -1,11 +1,11 @@
 //! JSON for `/status.json` and for the page's script.
 
-use leasehold_engine::clock::to_millis;
-use leasehold_engine::names::Address;
-use leasehold_engine::status::Status;
+use leasehold_engine::support::clock::to_millis;
 use leasehold_engine::telemetry::{
     BOUNDS_S, Drops, GroupReport, Histogram, LatestReport, LoggedEvent, PeerReport, Report, reason_name,
 };
+use leasehold_engine::wire::names::Address;
+use leasehold_engine::wire::status::Status;
 use serde_json::{Value, json};
 use spec::Span;
 

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt::Error;
 
-use leasehold_engine::clock::Rates;
-use leasehold_engine::status::{Standing, Status};
 use leasehold_engine::storage::usage::BytesOnDisk;
+use leasehold_engine::support::clock::Rates;
 use leasehold_engine::telemetry::{BOUNDS_S, GroupReport, Histogram, PeerReport, Report, reason_name};
+use leasehold_engine::wire::status::{Standing, Status};
 use leasehold_store::kv::Usage;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding;

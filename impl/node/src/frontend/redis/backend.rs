@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use leasehold_engine::error::{Error, ErrorKind};
+use leasehold_engine::support::error::{Error, ErrorKind};
 use leasehold_store::kv::router::{Groups, Moment, Router};
 use leasehold_store::kv::{Action, Change, Dialect, Question, Reply, Step};
 use spec::shard::GroupId;

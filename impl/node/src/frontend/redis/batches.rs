@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use leasehold_engine::error::{Error, ErrorKind};
 use leasehold_engine::host::{Applied, NodeError};
+use leasehold_engine::support::error::{Error, ErrorKind};
 use leasehold_store::kv::router::{Groups, MOVED, OVER_QUOTA, Router};
 use leasehold_store::kv::{Change, Question, Reply, STEPS_MAX, Step};
 use spec::shard::GroupId;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 
 /// Maximum scans under way.
 const OPEN_MAX: usize = 65_536;

@@ -3,9 +3,9 @@ mod in_node;
 use std::assert_matches;
 use std::sync::Arc;
 
-use leasehold_engine::clock::millis;
 use leasehold_engine::host::switch_of_store;
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::support::clock::millis;
 use leasehold_store::kv::{Reply, Store};
 use spec::{LocalTime, ServerId, Slot};
 

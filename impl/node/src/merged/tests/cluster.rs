@@ -3,8 +3,8 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::host::{Applied, Done};
-use leasehold_engine::payload::Payload;
 use leasehold_engine::server::SnapshotPolicy;
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
 use spec::{LocalTime, ServerId, ServerSet, Slot};

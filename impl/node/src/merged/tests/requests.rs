@@ -2,8 +2,8 @@
 
 use std::assert_matches;
 
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::host::NodeError;
-use leasehold_engine::payload::Payload;
 use leasehold_engine::server::Work;
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
 use spec::{LocalTime, ServerId, Slot};

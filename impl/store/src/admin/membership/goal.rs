@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use leasehold_engine::members::{Contact, Contacts, Intent, Members, contacts};
+use leasehold_engine::wire::members::{Contact, Contacts, Intent, Members, contacts};
 use spec::shard::{DIRECTORY, GroupId};
 use spec::{Change, Membership, Refusal, SERVERS_MAX, ServerId, ServerSet};
 

@@ -3,7 +3,7 @@
 use std::assert_matches;
 use std::net::SocketAddr;
 
-use leasehold_engine::members::Contact;
+use leasehold_engine::wire::members::Contact;
 use spec::{Epoch, Membership, Slot};
 
 use super::*;

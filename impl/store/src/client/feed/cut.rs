@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use leasehold_engine::error::{Error, ErrorKind};
+use leasehold_engine::support::error::{Error, ErrorKind};
 use spec::Slot;
 use spec::shard::TransactionId;
 

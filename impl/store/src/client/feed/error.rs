@@ -2,7 +2,7 @@
 
 use std::io;
 
-use leasehold_engine::error::{Error, ErrorKind};
+use leasehold_engine::support::error::{Error, ErrorKind};
 use spec::Slot;
 use spec::shard::GroupId;
 

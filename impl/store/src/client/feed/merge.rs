@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use leasehold_engine::error::Error;
+use leasehold_engine::support::error::Error;
 use litemap::LiteMap;
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId, TransactionId};

@@ -4,7 +4,7 @@
 
 use std::collections::VecDeque;
 
-use leasehold_engine::error::{Error, ErrorKind};
+use leasehold_engine::support::error::{Error, ErrorKind};
 use litemap::LiteMap;
 use spec::shard::GroupId;
 use spec::{LocalTime, Slot, Span};

@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::io::{self, BufRead, BufReader, Cursor, Read};
 
-use leasehold_engine::error::Error;
+use leasehold_engine::support::error::Error;
 use spec::shard::GroupId;
 
 use super::error::FeedError;
@@ -232,7 +232,7 @@ fn of_scratch(error: io::Error) -> Error {
 mod tests {
     use std::collections::BTreeMap;
 
-    use leasehold_engine::rng::Rng;
+    use leasehold_engine::support::rng::Rng;
 
     use super::*;
 

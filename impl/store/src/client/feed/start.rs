@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Display, Formatter};
 use std::str::FromStr;
 
-use leasehold_engine::error::{Error, ErrorKind};
+use leasehold_engine::support::error::{Error, ErrorKind};
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId, Partition};
 

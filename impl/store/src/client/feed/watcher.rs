@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use leasehold_engine::clock::to_duration;
-use leasehold_engine::error::Error;
+use leasehold_engine::support::clock::to_duration;
+use leasehold_engine::support::error::Error;
 use spec::shard::GroupId;
 use spec::{LocalTime, Slot};
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use leasehold_engine::error::Error;
+use leasehold_engine::support::error::Error;
 use spec::Slot;
 use spec::shard::{GroupId, TransactionId};
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use leasehold_engine::error::Error;
+use leasehold_engine::support::error::Error;
 use litemap::LiteMap;
 use spec::Slot;
 use spec::shard::GroupId;

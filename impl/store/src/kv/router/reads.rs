@@ -13,7 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use leasehold_engine::error::Error;
+use leasehold_engine::support::error::Error;
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId, TransactionId};
 use thiserror::Error;

@@ -6,7 +6,7 @@ use std::pin::Pin;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use leasehold_engine::error::Error;
+use leasehold_engine::support::error::Error;
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId, TransactionId};
 

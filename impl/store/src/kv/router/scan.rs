@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use leasehold_engine::error::Error;
+use leasehold_engine::support::error::Error;
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId};
 

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use leasehold::client::{Client, Destination, StoreClient};
 use leasehold::kv::{Action, Outcome, Step};
 use leasehold::{Error, ErrorKind};
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 use leasehold_store::client;
 
 use super::history::{Act, Call};

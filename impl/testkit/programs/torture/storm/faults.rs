@@ -10,7 +10,7 @@ use std::time::Duration;
 use clap::ValueEnum;
 use leasehold::client::Client;
 use leasehold::spec::ServerId;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 use rustix::process::Signal;
 
 use super::LOOK_EVERY;

@@ -77,7 +77,7 @@ fn ended(call: &Call) -> Duration {
 
 #[cfg(test)]
 mod tests {
-    use leasehold_engine::rng::Rng;
+    use leasehold_engine::support::rng::Rng;
     use stateright::semantics::{ConsistencyTester, LinearizabilityTester, SequentialSpec};
 
     use super::*;

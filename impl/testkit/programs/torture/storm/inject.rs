@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 
 use super::faults::{Fault, Kind};
 use super::silence::{Harm, can_talk};

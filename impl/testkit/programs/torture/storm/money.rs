@@ -15,7 +15,7 @@ use leasehold::ErrorKind;
 use leasehold::client::{Client, Destination, StoreClient};
 use leasehold::kv::{Action, Change, Condition, Guard, Outcome, Reply, Step};
 use leasehold::spec::shard::{GroupId, Move, Partition};
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 
 use super::clients::Clients;
 

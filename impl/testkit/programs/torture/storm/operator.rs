@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use leasehold::ErrorKind;
 use leasehold::client::{Client, StoreClient};
 use leasehold::spec::shard::{DIRECTORY, GroupId};
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 
 use super::clients::Clients;
 use super::program::{Ended, Program};

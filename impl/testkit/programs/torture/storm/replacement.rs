@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 
 use super::program::is_expected;
 use crate::servers::Servers;

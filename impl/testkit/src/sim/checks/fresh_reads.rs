@@ -4,10 +4,10 @@
 //! Another thread is paused between its check and its read, for as long as the check after the read would pass. What it reads then
 //! must be as fresh, and must not be of a copy that is half restored or known to be wrong.
 
-use leasehold_engine::clock::Clock;
-use leasehold_engine::freshness::Era;
+use leasehold_engine::host::freshness::Era;
 use leasehold_engine::host::{Done, NodeError};
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::clock::Clock;
+use leasehold_engine::support::rng::Rng;
 use leasehold_node::node::GROUP;
 use spec::LocalTime;
 use tokio::sync::oneshot::{self, Receiver};

@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use leasehold_engine::clock::NANOS_PER_MILLI;
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::support::clock::NANOS_PER_MILLI;
 use leasehold_store::kv::{
     Action, Change, Condition, Guard, Lifetime, Outcome, Prepare, Question, Reply, Step, Store,
 };

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use leasehold_engine::generation::Generation;
+use leasehold_engine::wire::generation::Generation;
 use spec::ServerId;
 
 use super::judge::Judge;

@@ -19,7 +19,7 @@
 
 use std::net::SocketAddr;
 
-use leasehold_engine::clock::{NANOS_PER_MILLI, millis, to_millis};
+use leasehold_engine::support::clock::{NANOS_PER_MILLI, millis, to_millis};
 use leasehold_node::node::GROUP;
 use spec::Span;
 

@@ -3,8 +3,8 @@
 //!
 //! The simulated disk counts records and snapshots, but not segments or scratch files. `ci/cluster/disks.sh` covers those.
 
-use leasehold_engine::clock::millis;
 use leasehold_engine::server::SnapshotPolicy;
+use leasehold_engine::support::clock::millis;
 use leasehold_node::node::GROUP;
 use spec::Span;
 

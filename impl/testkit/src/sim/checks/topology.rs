@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use leasehold_engine::handlers::Replica;
-use leasehold_engine::members::{Foundation, name};
 use leasehold_engine::state_machine::{Extension, StateMachine};
+use leasehold_engine::wire::members::{Foundation, name};
 use leasehold_store::kv::{Question, Reply, Store};
 use spec::shard::{DIRECTORY, GroupId, Partition};
 use spec::{Epoch, Membership, ServerId, ServerSet, Slot};

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use leasehold_engine::handlers::Replica;
-use leasehold_engine::payload::Payload;
+use leasehold_engine::handlers::payload::Payload;
 use spec::{Command, Membership, Record, Role, ServerId, ServerSet, Slot, View};
 
 use crate::sim::hardware::computer::Hardware;

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use leasehold_engine::clock::Clock;
+use leasehold_engine::support::clock::Clock;
 use spec::LocalTime;
 
 use super::computer::Hardware;

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
-use leasehold_engine::clock::millis;
-use leasehold_engine::payload::Payload;
-use leasehold_engine::rng::Rng;
-use leasehold_engine::settings::Settings;
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::storage::checkpoint::is_logged;
 use leasehold_engine::storage::snapshot::Content;
 use leasehold_engine::storage::wal;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::support::rng::Rng;
+use leasehold_engine::wire::settings::Settings;
 use spec::internal::lineage;
 use spec::{Durable, Incarnation, LocalTime, Record, Slot, Snapshot, Span};
 

@@ -4,12 +4,12 @@ use std::cell::RefCell;
 use std::io;
 use std::rc::Rc;
 
-use leasehold_engine::clock::millis;
-use leasehold_engine::payload::Payload;
-use leasehold_engine::settings::Settings;
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::state_machine::Frozen;
 use leasehold_engine::storage::snapshot::{Body, Content};
 use leasehold_engine::storage::{SnapshotError, Space, Storage, StorageError, Work, WrittenSnapshot};
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::wire::settings::Settings;
 use spec::{Record, Slot, Span};
 
 use super::computer::{Hardware, STALL_MAX};

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
-use leasehold_engine::generation::Generation;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
+use leasehold_engine::wire::generation::Generation;
 use spec::{ServerId, Span};
 
 use super::routers::Routers;

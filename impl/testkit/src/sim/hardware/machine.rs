@@ -4,12 +4,12 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use leasehold_engine::generation::Generation;
 use leasehold_engine::handlers::Replica;
-use leasehold_engine::payload::Payload;
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::server::Server;
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::trace::Memory;
+use leasehold_engine::wire::generation::Generation;
 use leasehold_node::node::GROUP;
 use spec::{LocalTime, Record, ServerId, Slot};
 

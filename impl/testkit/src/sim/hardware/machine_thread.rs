@@ -3,9 +3,9 @@
 use std::cell::RefCell;
 use std::ops::Range;
 
-use leasehold_engine::clock::millis;
 use leasehold_engine::server::{Loan, Server, Stopped, Work};
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::support::clock::millis;
 use spec::Span;
 
 use super::clock::SimClock;

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::rc::Rc;
 use std::time::Duration;
 
-use leasehold_engine::clock::since_ever;
+use leasehold_engine::support::clock::since_ever;
 use leasehold_transport::Network;
 
 use super::computer::Hardware;

@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use leasehold_engine::freshness::{Freshness, GroupFreshness};
+use leasehold_engine::host::freshness::{Freshness, GroupFreshness};
 use leasehold_node::node::GROUP;
 
 /// The state of the first group's machine.

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 
-use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::Frozen;
 use leasehold_engine::storage::snapshot::{Body, Content};
 use leasehold_engine::storage::{SnapshotError, Work, WrittenSnapshot};
+use leasehold_engine::support::rng::Rng;
 use spec::{Slot, Span};
 
 use super::state_cost::StateCost;

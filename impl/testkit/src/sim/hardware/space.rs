@@ -1,6 +1,6 @@
 //! The size of a simulated disk, and what the log takes of it.
 
-use leasehold_engine::payload::Payload;
+use leasehold_engine::handlers::payload::Payload;
 use spec::Record;
 
 /// More than any run writes.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use leasehold_engine::clock::NANOS_PER_MILLI;
+use leasehold_engine::support::clock::NANOS_PER_MILLI;
 use spec::Span;
 
 use super::failure::{Cause, Explanation};

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 use spec::Slot;
 
 use super::trial::Step;

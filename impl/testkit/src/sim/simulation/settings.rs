@@ -4,8 +4,8 @@ use std::env;
 use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
-use leasehold_engine::clock::millis;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::support::rng::Rng;
 use leasehold_node::config::LEASE_MS_DEFAULT;
 use spec::Span;
 

@@ -3,8 +3,8 @@
 
 use std::rc::Rc;
 
-use leasehold_engine::clock::millis;
 use leasehold_engine::state_machine::Frozen;
+use leasehold_engine::support::clock::millis;
 use spec::{LocalTime, ServerId, Slot, Span};
 
 use crate::sim::checks::symptom::{Output, Symptom, quoted};

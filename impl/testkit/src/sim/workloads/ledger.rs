@@ -5,8 +5,8 @@ use std::any::Any;
 use std::io::BufRead;
 use std::rc::Rc;
 
-use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::{Frozen, Loader, NotASnapshot, StateMachine};
+use leasehold_engine::support::rng::Rng;
 use spec::Slot;
 
 use super::machine::subject::Subject;

@@ -11,10 +11,10 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::rc::Rc;
 
-use leasehold_engine::clock::millis;
-use leasehold_engine::rng::Rng;
 use leasehold_engine::server::{SnapshotPolicy, Stopped};
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::support::rng::Rng;
 use leasehold_node::merged::{Execution, Groups, Layer, initial_states};
 use leasehold_node::node::GROUP;
 use spec::{ServerId, Span};

@@ -6,8 +6,8 @@ pub(crate) mod program;
 
 use std::net::SocketAddr;
 
-use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::support::rng::Rng;
 use leasehold_node::node::GROUP;
 
 use crate::sim::findings::Findings;

@@ -8,8 +8,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use leasehold_engine::clock::millis;
 use leasehold_engine::handlers::Replica;
+use leasehold_engine::support::clock::millis;
 use spec::{Role, ServerId, Span};
 
 use super::World;

@@ -15,7 +15,7 @@
 //! Datagrams are also replayed when they are most likely to mislead. A candidate receives the replies to its earlier attempts again,
 //! and the followers of a leader that is cut off receive its last lease requests again.
 
-use leasehold_engine::clock::millis;
+use leasehold_engine::support::clock::millis;
 use leasehold_node::node::GROUP;
 use spec::{Role, ServerId, Span};
 

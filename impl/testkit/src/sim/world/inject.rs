@@ -2,8 +2,8 @@
 
 use std::net::SocketAddr;
 
-use leasehold_engine::clock::millis;
 use leasehold_engine::handlers::Replica;
+use leasehold_engine::support::clock::millis;
 use leasehold_node::node::GROUP;
 use spec::{Membership, Role, Span};
 

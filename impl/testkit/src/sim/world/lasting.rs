@@ -3,8 +3,8 @@
 //!
 //! With several groups, the majority is that of group 0.
 
-use leasehold_engine::clock::millis;
 use leasehold_engine::server::SnapshotPolicy;
+use leasehold_engine::support::clock::millis;
 use leasehold_node::node::GROUP;
 use spec::internal::salvage::restored_slot;
 use spec::{Command, Record, Slot, Span, View};

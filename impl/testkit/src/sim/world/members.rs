@@ -2,8 +2,8 @@
 //! until they are made members. Removed servers keep running and asking, or are switched off.
 
 use leasehold_engine::handlers::Replica;
-use leasehold_engine::members::Contacts;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
+use leasehold_engine::wire::members::Contacts;
 use leasehold_node::node::GROUP;
 use spec::{Membership, ServerId, ServerSet, Span};
 

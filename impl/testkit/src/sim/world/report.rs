@@ -1,7 +1,7 @@
 //! The report of a failed run: the failure and its time, the state of each server and client, and the latest events.
 
-use leasehold_engine::clock::to_millis;
 use leasehold_engine::handlers::Replica;
+use leasehold_engine::support::clock::to_millis;
 use leasehold_node::node::GROUP;
 use leasehold_store::kv::GROUPS_MAX;
 use spec::Role;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use leasehold_engine::clock::millis;
+use leasehold_engine::support::clock::millis;
 use leasehold_node::node::GROUP;
 use spec::Span;
 

@@ -6,8 +6,8 @@
 use std::any::Any;
 use std::net::SocketAddr;
 
-use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::support::rng::Rng;
 use leasehold_node::merged::Layer;
 use leasehold_transport::Credentials;
 use spec::Span;

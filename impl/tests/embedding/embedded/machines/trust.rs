@@ -10,7 +10,7 @@ use leasehold::node::Node;
 use leasehold::spec::{ServerId, Slot};
 use leasehold::status::Standing;
 use leasehold_engine::host::NodeError;
-use leasehold_engine::reason::Reason;
+use leasehold_engine::host::reason::Reason;
 use leasehold_engine::server::Stopped;
 
 use super::{Counters, State};

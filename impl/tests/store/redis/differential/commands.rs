@@ -1,6 +1,6 @@
 //! Seeded random commands, ordinary and odd. They avoid only what the manual lists as different.
 
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 
 use crate::store::redis::resp::encode;
 

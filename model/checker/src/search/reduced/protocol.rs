@@ -10,11 +10,12 @@ use super::dead::{DeadMessages, Verdicts};
 use super::parts::{Parts, class};
 use super::sets::{LocalSet, Messages, Servers, Sets, StateSet, example};
 use super::ticks::Ticks;
+use crate::properties::probes;
 use crate::scope::SERVERS_MAX;
 use crate::state::{BITMAP_MESSAGES, GhostRef, MessageRef, MessageSet, NodeRef, Spent, State};
 use crate::step::Input;
 use crate::system::observer::Judged;
-use crate::system::{Action, System, probes, reduction};
+use crate::system::{Action, System, reduction};
 
 /// A closure is given up at this size. Handlers that count something without bound would never end it.
 const NODES_MAX: usize = 1 << 16;

@@ -5,11 +5,11 @@ use foldhash::HashMap;
 use state_sets::sets::SetId;
 
 use super::sets::Sets;
+use crate::properties::{NO_PANIC, REFINEMENT, bit};
 use crate::state::NodeRef;
 use crate::step::Input;
 use crate::system::System;
 use crate::system::observer::Judged;
-use crate::system::properties::{NO_PANIC, REFINEMENT, bit};
 use crate::system::tick::{ClockFault, Tick};
 
 /// One way in which a tick changes a local state.

@@ -13,7 +13,7 @@ use super::network::World;
 use super::owed::Owed;
 use super::scenario::{Recording, Scenario};
 use super::server::{STEPS_MAX, identity, start};
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 use crate::server::GroupError;
 use crate::storage::wal::faults::{self, Call};
 use crate::storage::wal::format::{SECTOR_BYTES, is_zero};
@@ -180,7 +180,7 @@ fn restart(
         recording.owed.note_read(
             &started,
             group,
-            &numbers.ok_or("a query gets no answer")?.map_err(crate::error::Error::from)?,
+            &numbers.ok_or("a query gets no answer")?.map_err(crate::support::error::Error::from)?,
         )?;
     }
     recording.take_calls();

@@ -2,7 +2,7 @@
 
 use spec::Slot;
 
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 use crate::state_machine::{NotASnapshot, StateMachine};
 
 /// So that a snapshot has more than one sector.

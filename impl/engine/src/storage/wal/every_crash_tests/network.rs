@@ -9,7 +9,7 @@ use std::time::Duration;
 use leasehold_transport::Network;
 use spec::{LocalTime, Span};
 
-use crate::clock::{Clock, millis};
+use crate::support::clock::{Clock, millis};
 
 /// Long enough that timers fire during a few updates.
 const LATENCY: Span = millis(10);

@@ -6,7 +6,7 @@ use spec::{Entry, Slot, Span, View};
 
 use super::machine::update;
 use super::server::Started;
-use crate::payload::Payload;
+use crate::handlers::payload::Payload;
 
 #[derive(Clone, Default, Hash)]
 pub(super) struct Owed {

@@ -9,9 +9,9 @@ use super::machine::update;
 use super::network::World;
 use super::owed::{Owed, holds};
 use super::server::{STEPS_MAX, Started, identity, start};
-use crate::clock::millis;
 use crate::storage::wal::faults::{self, Call};
 use crate::storage::wal::{Log, LogOptions};
+use crate::support::clock::millis;
 
 pub(super) struct Scenario {
     /// 1 or 3.

@@ -11,11 +11,11 @@ use super::machine::Numbers;
 use super::network::{Port, World, address};
 use super::scenario::Scenario;
 use super::stepped_log::SteppedLog;
-use crate::clock::millis;
-use crate::generation::Generation;
-use crate::rng::Rng;
 use crate::server::{Server, Setup, SnapshotPolicy};
 use crate::storage::wal::{Identity, Log, noted_settings};
+use crate::support::clock::millis;
+use crate::support::rng::Rng;
+use crate::wire::generation::Generation;
 
 const DATAGRAM_BYTES: usize = 1400;
 /// A server that has not answered after so many steps never will.

@@ -6,13 +6,13 @@ use std::io;
 use spec::{Record, Slot};
 
 use super::scenario::Scenario;
-use crate::payload::Payload;
-use crate::settings::Settings;
+use crate::handlers::payload::Payload;
 use crate::state_machine::Frozen;
 use crate::storage::snapshot::{Body, Content};
 use crate::storage::usage::bytes_on_disk;
 use crate::storage::wal::Log;
 use crate::storage::{Blob, SnapshotError, Space, Storage, StorageError, Work, WrittenSnapshot};
+use crate::wire::settings::Settings;
 
 /// A snapshot is written when the server has asked this often whether it is done, so that records are synced meanwhile.
 const SNAPSHOT_POLLS: u64 = 3;

@@ -3,7 +3,7 @@
 use std::assert_matches;
 use std::sync::atomic::{AtomicI64, Ordering};
 
-use leasehold_engine::clock::millis;
+use leasehold_engine::support::clock::millis;
 use spec::{LocalTime, ServerId};
 
 use super::*;

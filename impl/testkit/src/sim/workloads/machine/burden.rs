@@ -1,7 +1,7 @@
 //! What a seed adds to the user's machine: time for each update, and padding that makes some results and answers long.
 
-use leasehold_engine::clock::millis;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::support::rng::Rng;
 use leasehold_transport::MESSAGE_BYTES_MAX;
 use spec::Span;
 

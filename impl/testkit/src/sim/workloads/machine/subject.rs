@@ -3,8 +3,8 @@
 use std::any::Any;
 use std::rc::Rc;
 
-use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::{Frozen, StateMachine};
+use leasehold_engine::support::rng::Rng;
 use spec::Slot;
 
 use super::mistake::Mistake;

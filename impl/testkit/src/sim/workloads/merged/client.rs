@@ -5,9 +5,9 @@ use std::pin::Pin;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use leasehold_engine::clock::{millis, to_millis};
 use leasehold_engine::host::Applied;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::clock::{millis, to_millis};
+use leasehold_engine::support::rng::Rng;
 use leasehold_node::merged;
 use leasehold_store::client::{self, Link, Multiplexer};
 use leasehold_store::pending::Pending;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::support::rng::Rng;
 use spec::Slot;
 
 use super::miscount::Bug;

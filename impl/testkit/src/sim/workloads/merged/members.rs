@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use leasehold_engine::clock::millis;
-use leasehold_engine::members::Contacts;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::support::rng::Rng;
+use leasehold_engine::wire::members::Contacts;
 use leasehold_node::node::GROUP;
 use spec::{ServerSet, Slot, Span};
 

@@ -2,10 +2,10 @@
 
 use std::cell::Cell;
 
-use leasehold_engine::clock::millis;
-use leasehold_engine::rng::Rng;
 use leasehold_engine::server::{Stopped, Work};
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::support::rng::Rng;
 use leasehold_node::merged::{Job, Layer, Loan};
 use spec::Span;
 

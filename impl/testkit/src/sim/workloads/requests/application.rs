@@ -1,7 +1,7 @@
 //! A state machine for one group, with its operations and the checks of their answers. [`super::Requests`] makes a workload of it.
 
-use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::support::rng::Rng;
 use spec::Slot;
 
 use crate::sim::hardware::machine::Machine;

@@ -2,10 +2,10 @@
 
 use std::net::SocketAddr;
 
-use leasehold_engine::clock::{millis, to_millis};
-use leasehold_engine::rng::Rng;
-use leasehold_engine::session::request_key;
-use leasehold_engine::wire::Response;
+use leasehold_engine::support::clock::{millis, to_millis};
+use leasehold_engine::support::rng::Rng;
+use leasehold_engine::wire::client_message::Response;
+use leasehold_engine::wire::session::request_key;
 use leasehold_node::node::GROUP;
 use leasehold_store::client::{Operation, Outcome, Session};
 use leasehold_transport::{Origin, PacedSocket, Priority, Received, Sender, decode};

@@ -1,8 +1,8 @@
 //! The program that embeds a simulated server: issues concurrent proposals and reads through it.
 
+use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::host::{Applied, Done, NodeError};
-use leasehold_engine::payload::Payload;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 use leasehold_node::node::GROUP;
 use tokio::sync::oneshot::error::TryRecvError;
 use tokio::sync::oneshot::{self, Receiver};

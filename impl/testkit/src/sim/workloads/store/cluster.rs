@@ -4,10 +4,10 @@ use std::cell::RefCell;
 use std::net::SocketAddr;
 use std::rc::Rc;
 
-use leasehold_engine::clock::millis;
-use leasehold_engine::members::Contact;
-use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::support::clock::millis;
+use leasehold_engine::support::rng::Rng;
+use leasehold_engine::wire::members::Contact;
 use leasehold_store::client::Client;
 use spec::{ServerId, ServerSet, Span};
 

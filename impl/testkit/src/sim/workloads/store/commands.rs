@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 use leasehold_store::admin::Command;
 use spec::shard::{DIRECTORY, GroupId};
 use spec::{Membership, ServerId, ServerSet};

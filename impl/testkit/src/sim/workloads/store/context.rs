@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::time::Duration;
 
-use leasehold_engine::clock::{millis, to_duration};
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::clock::{millis, to_duration};
+use leasehold_engine::support::rng::Rng;
 use leasehold_store::admin::Command;
 use spec::shard::GroupId;
 use spec::{ServerId, Slot, Span};

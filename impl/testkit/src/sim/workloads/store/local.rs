@@ -3,8 +3,8 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use leasehold_engine::error::Error;
 use leasehold_engine::host::{Applied, Done, NodeError};
+use leasehold_engine::support::error::Error;
 use leasehold_store::kv::router::Groups;
 use leasehold_store::pending::Pending;
 use spec::shard::GroupId;

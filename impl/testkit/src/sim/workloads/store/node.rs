@@ -11,9 +11,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{self, Wake, Waker};
 use std::time::Duration;
 
-use leasehold_engine::clock::{millis, to_millis};
 use leasehold_engine::host::{Applied, NodeError};
-use leasehold_engine::status::Health;
+use leasehold_engine::support::clock::{millis, to_millis};
+use leasehold_engine::wire::status::Health;
 use leasehold_node::node::{QuotaKeeper, resolve_abandoned};
 use leasehold_store::kv::Change;
 use leasehold_store::kv::router::{Groups, Router};

@@ -4,9 +4,9 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use leasehold_engine::clock::{NANOS_PER_MILLI, millis};
-use leasehold_engine::members::Contacts;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::clock::{NANOS_PER_MILLI, millis};
+use leasehold_engine::support::rng::Rng;
+use leasehold_engine::wire::members::Contacts;
 use leasehold_store::admin::{self, Cause, Command, Options, Outcome, Unfinished};
 use leasehold_store::client::Client;
 use spec::shard::DIRECTORY;

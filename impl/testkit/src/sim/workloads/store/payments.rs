@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 use leasehold_store::client::Client;
 use leasehold_store::kv::router::{Groups, Router, Scan};
 use leasehold_store::kv::{Action, Change, Step};

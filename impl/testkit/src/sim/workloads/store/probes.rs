@@ -1,7 +1,7 @@
 //! Requests to the first group that wait for no lock and for no other group, so that the fault budget covers them.
 
-use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::support::rng::Rng;
 use spec::Slot;
 
 use crate::sim::checks::judge::Judge;

@@ -6,7 +6,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::rng::Rng;
 use leasehold_store::client::{Client, Link, Multiplexer};
 use leasehold_transport::{Credentials, Origin, Sender};
 use spec::Span;

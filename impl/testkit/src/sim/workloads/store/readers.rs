@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use leasehold_engine::error::{Error, ErrorKind};
-use leasehold_engine::rng::Rng;
+use leasehold_engine::support::error::{Error, ErrorKind};
+use leasehold_engine::support::rng::Rng;
 use leasehold_store::client::{Client, feed};
 use leasehold_store::kv::router::{Groups, Router};
 use leasehold_store::kv::{Action, Outcome, Question, Reply, Step};

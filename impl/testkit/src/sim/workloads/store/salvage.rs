@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use leasehold_engine::bundle;
-use leasehold_engine::rng::Rng;
+use leasehold_engine::handlers::bundle;
+use leasehold_engine::support::rng::Rng;
 use leasehold_node::refound::{Disk, RefoundError, Salvage, Survivors};
 use leasehold_store::kv::Change;
 use spec::internal::Numbering;

@@ -3,8 +3,8 @@
 use std::net::SocketAddr;
 use std::task::{Context, Waker};
 
-use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::support::rng::Rng;
 use leasehold_node::node::{QuotaKeeper, resolve_abandoned};
 use leasehold_store::client::Client;
 use leasehold_store::kv::Store;
