@@ -30,20 +30,20 @@ pub struct Durable<V> {
     pub promised: View,
     /// The longest term for which this server ever granted a lease.
     pub grant_term: Span,
-    /// Votes and chosen values (`history`), above a base up to which a snapshot stands for them.
+    /// Votes and chosen values (`history`). A snapshot replaces the slots up to the history's base.
     pub history: History<V>,
     /// The sessions as of the history's base.
     pub sessions: Sessions,
-    /// The epoch as of there; none for the founders'.
+    /// The epoch as of the history's base; none for the founders' epoch.
     pub epoch: Option<Box<Epoch>>,
     /// Which of this server's disks this is.
     pub incarnation: Incarnation,
-    /// Whether the one before is lost, and what it held not known yet: the server may not vote.
+    /// Whether the server has lost its previous disk, and has not yet recovered what that disk held. It may not vote meanwhile.
     pub recovering: bool,
     /// The highest slot that its disk may have lost a vote for. Once every slot up to there is committed, nothing is
     /// missing.
     pub lacks: Slot,
-    /// The incarnations of other servers, where they are not the first.
+    /// The incarnations of the other servers that are no longer on their first disk.
     pub noted: BTreeMap<ServerId, Incarnation>,
 }
 
@@ -65,18 +65,18 @@ impl<V> Default for Durable<V> {
 }
 
 impl<V: Value> Durable<V> {
-    /// Adds one record. Views, terms, incarnations and the base only ever rise, so a record that comes again changes
-    /// nothing, except one that says what the disk has lost.
+    /// Adds one record. Views, terms, incarnations and the base only ever rise, so a repeated record changes nothing, unless it
+    /// says what the disk has lost.
     pub fn apply(&mut self, record: Record<V>) {
         self.apply_by(&Paxos, record);
     }
 
-    /// The least incarnation of a server whose messages count, on the disk of `me`.
+    /// The lowest incarnation of `server` whose messages count, according to this disk, which belongs to `me`.
     pub fn incarnation_of(&self, me: ServerId, server: ServerId) -> Incarnation {
         if server == me { self.incarnation } else { self.noted.get(&server).copied().unwrap_or(0) }
     }
 
-    /// Like [`Self::apply`], under the given rules.
+    /// Adds one record, as [`Self::apply`] does, but under the given rules.
     pub fn apply_by(&mut self, rules: &impl Rules, record: Record<V>) {
         match record {
             Record::Attempt(view) => self.attempted = self.attempted.max(view),

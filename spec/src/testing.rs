@@ -33,7 +33,7 @@ pub(crate) fn three() -> Config {
     Config::new(ME, 3, Span::ZERO)
 }
 
-/// The same with a lease of 8 that is granted for 12.
+/// A group of three with lease reads, and a lease of 8 that is granted for 12.
 pub(crate) fn with_leases() -> Config {
     Config { grant_term: Span(12), lease_reads: true, ..Config::new(ME, 3, Span(8)) }
 }
@@ -64,7 +64,7 @@ pub(crate) fn give(replica: &mut Replica<u8>, from: ServerId, message: Message<u
     give_at(replica, from, message, NOW)
 }
 
-/// The same at some time.
+/// What a server does about a message that arrives at `now`.
 pub(crate) fn give_at(
     replica: &mut Replica<u8>,
     from: ServerId,

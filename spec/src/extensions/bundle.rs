@@ -26,7 +26,7 @@ pub(crate) fn numbered<V: Value>(
     })
 }
 
-/// The last numbers of a disk's snapshot, and of its committed slots.
+/// The last update number in a disk's snapshot, and the last one in its committed slots.
 pub fn numbers<V: Value>(Durable { history, sessions, .. }: &Durable<V>) -> (Slot, Slot) {
     let committed = history.above(history.base()).take_while(|&(slot, _)| slot <= history.committed());
     let surplus: u64 = committed.map(|(_, entry)| entry.command.surplus()).sum();
@@ -42,7 +42,7 @@ impl<V, R> Replica<V, R> {
 }
 
 impl<V: Value, R: Rules> Replica<V, R> {
-    /// Takes each update as a request of its own. Those that join a leader's queue share a slot.
+    /// Submits each update as a request of its own. The updates that join a leader's queue share a slot.
     pub(crate) fn submit_bundle(&mut self, updates: &[Update<V>], effects: &mut Effects<V>) {
         let queued = if let Role::Leading(leading) = &self.role { leading.pending.len() } else { 0 };
         for update in updates {
@@ -63,7 +63,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
 #[derive(Clone, Default, Debug)]
 pub struct Numbering {
     applied: Slot,
-    /// A slot at or below the history's base, and then each bundle's slot. Each has the surplus of all slots up to it.
+    /// A slot at or below the history's base, and then each bundle's slot, each with the total surplus up to that slot.
     surpluses: VecDeque<(Slot, u64)>,
 }
 
@@ -87,7 +87,7 @@ impl Numbering {
         self.applied = applied;
     }
 
-    /// The last slot that it has noted.
+    /// The last applied slot that `follow` has seen.
     pub fn applied(&self) -> Slot {
         self.applied
     }
@@ -98,14 +98,14 @@ impl Numbering {
         Slot(slot.0.saturating_add(before.map_or(0, |at| self.surpluses[at].1)))
     }
 
-    /// The slot that has a number. For a slot that is forgotten or not applied yet, this is an upper bound.
+    /// The slot that contains this number. For a slot that is forgotten or not applied yet, this is an upper bound.
     pub fn slot(&self, number: Slot) -> Slot {
         let at = self.surpluses.partition_point(|&(slot, surplus)| slot.0 + surplus < number.0);
         let surplus = at.checked_sub(1).map_or(0, |before| self.surpluses[before].1);
         Slot(number.0 - surplus).min(self.surpluses.get(at).map_or(Slot::LAST, |&(slot, _)| slot))
     }
 
-    /// The update that has a number, and the place of that number among those of the update's value.
+    /// The update that has this number, and the number's offset among the numbers that the update's value takes.
     pub fn update<'a, V: Value>(
         &self,
         history: &'a History<V>,

@@ -4,17 +4,17 @@
 //! The server comes back with a new *incarnation*, a number above every earlier one of its own, and asks in two
 //! rounds:
 //!
-//! 1. **Note** ([`DiskLoss::Note`], [`DiskLoss::Noted`]). Every other server durably notes the new incarnation, hears no
-//!    message of an older one from then on, and forgets what an older one promised or voted and was not used yet.
-//! 2. **Tell** ([`DiskLoss::Tell`], [`DiskLoss::Told`]). Once *all* have noted, every other server reports the views that
-//!    it promised and heard of, and each vote. What the lost disk held and somebody relied on, somebody else has.
+//! 1. **Note** ([`DiskLoss::Note`], [`DiskLoss::Noted`]). Every other server durably notes the new incarnation. From then on it
+//!    ignores the messages of older incarnations, and it discards their promises and votes that it has not used yet.
+//! 2. **Tell** ([`DiskLoss::Tell`], [`DiskLoss::Told`]). Once *all* have noted, every other server reports the views that it
+//!    promised and heard of, and each vote. If anybody relied on something that the lost disk held, another server has it too.
 //!
-//! A report counts only in the epoch in which it was asked for and given: another has other voters, and other votes.
+//! A report counts only in the epoch in which it was requested and given: another epoch has other voters, and other votes.
 //!
 //! Then the server waits for the longest grant term, for it may have granted a lease, and takes part again.
 //!
-//! One round is not enough: while some server still counts what the old incarnation said, another has reported already,
-//! and what is chosen or established then is in no report. See `ERRATA.md`.
+//! One round is not enough. One server could report while another still counts the old incarnation's messages, and a value chosen
+//! or a view established after that would be in no report. See `ERRATA.md`.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -37,24 +37,24 @@ use crate::types::view::{ServerId, ServerSet, View};
 /// How often the wait for an answer is doubled, at most.
 const BACKOFF_MAX: u8 = 5;
 
-/// How far a recovery is. All of it is lost in a crash, and asked for again.
+/// The progress of a recovery. A crash loses all of it, and the server then asks again.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Recovering {
     /// Who noted the new incarnation.
     pub noted: ServerSet,
     /// Who reported everything.
     pub told: ServerSet,
-    /// When every lease that the server may have granted is over, once all have reported.
+    /// When every lease that the server may have granted is over. Set once all have reported.
     pub until: Option<LocalTime>,
-    /// The next slot that each server is to report, where it has begun.
+    /// The next slot that each server is to report, once that server has been asked.
     asked: BTreeMap<ServerId, Slot>,
     promised: View,
     seen: View,
     grant_term: Span,
-    /// How often it has asked again since it was last told anything, up to a limit. It waits twice as long each time: an answer is
-    /// long, and those who give it have clients to serve.
+    /// How often the server has asked again since the last report arrived, up to a limit. Each time doubles the wait: reports are long,
+    /// and their senders have clients to serve.
     backoff: u8,
-    /// Whether it has asked anybody, since it began or installed a snapshot.
+    /// Whether the server has asked anybody since the recovery began, or since it last installed a snapshot.
     has_asked: bool,
 }
 
@@ -85,14 +85,13 @@ impl Recovering {
 }
 
 impl<V: Value, R: Rules> Replica<V, R> {
-    /// How far its recovery is, if it may not vote.
+    /// The progress of this server's recovery, while it may not vote.
     pub fn recovering(&self) -> Option<&Recovering> {
         self.recovering.as_ref()
     }
 
-    /// An epoch begins, and with it the question whether what this disk says counts. If the epoch names it, what an earlier disk
-    /// of this server said does not matter there; if it names another, the server has to recover, also if it had in the epoch
-    /// before.
+    /// Decides at the start of an epoch whether this server must recover. If the epoch names its disk, what its earlier disks promised
+    /// and voted does not matter there. If the epoch names another disk, the server must recover, even if it did so in the epoch before.
     pub(crate) fn decide_whether_to_recover(&mut self, effects: &mut Effects<V>) {
         let named = self.epoch.membership.incarnation(self.config.me);
         let Durable { incarnation, recovering, attempted, .. } = self.durable;
@@ -105,14 +104,14 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Asks, if the server has to recover and has not asked yet.
+    /// Sends the first requests of a recovery, if the server has to recover and has not asked yet.
     pub(crate) fn begin_recovery(&mut self, effects: &mut Effects<V>) {
         if self.recovering.as_ref().is_some_and(|recovering| !recovering.has_asked) {
             self.ask_unanswered(effects);
         }
     }
 
-    /// A snapshot of another server is installed: what follows it is still to be asked for.
+    /// After another server's snapshot is installed, lets a recovery ask at once for the slots that follow the snapshot.
     pub(crate) fn recover_after_snapshot(&mut self) {
         if let Some(recovering) = self.recovering.as_mut().filter(|recovering| recovering.until.is_none())
             && !self.rules.has(Mistake::SnapshotsForEver)
@@ -151,7 +150,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// First round, the server that is asked.
+    /// First round, at the server that is asked: notes the new incarnation, and acknowledges once that is durable.
     fn on_note(&mut self, from: ServerId, incarnation: Incarnation, effects: &mut Effects<V>) {
         let noted = self.durable.incarnation_of(self.config.me, from);
         if from == self.config.me || incarnation < noted {
@@ -163,14 +162,14 @@ impl<V: Value, R: Rules> Replica<V, R> {
         effects.send_when_durable(from, Message::DiskLoss(DiskLoss::Noted(incarnation)));
     }
 
-    /// A server that has no vote here recovers as a voter. Unless it was removed, it knows a later epoch.
+    /// Asks for chosen values when a server that has no vote here recovers as a voter. Unless it was removed, it knows a later epoch.
     pub(crate) fn on_note_of_unknown_voter(&self, from: ServerId, effects: &mut Effects<V>) {
         if !self.epoch.removed.contains(from) && !self.rules.has(Mistake::UnknownVoterIgnored) {
             effects.send_at_once(from, self.catch_up_request()); // A question promises nothing.
         }
     }
 
-    /// From here on nothing counts that an older incarnation of the server said.
+    /// Notes a server's new incarnation. From now on, no message of an older incarnation counts.
     pub(crate) fn note(&mut self, server: ServerId, incarnation: Incarnation, effects: &mut Effects<V>) {
         self.persist(Record::Noted { server, incarnation }, effects);
         if self.rules.forgets_old_incarnation() {
@@ -178,7 +177,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Takes back what a server promised and voted, as far as it was not used yet.
+    /// Discards a server's promises and votes that have not yet established a view or chosen a value.
     fn forget_said(&mut self, server: ServerId) {
         match &mut self.role {
             Role::Follower => {}
@@ -194,7 +193,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// First round, the server that recovers.
+    /// First round, at the recovering server: counts an acknowledgement, and begins the second round after the last one.
     fn on_noted(&mut self, from: ServerId, incarnation: Incarnation, effects: &mut Effects<V>) {
         if self.durable.incarnation != incarnation {
             return;
@@ -210,12 +209,12 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     fn ends_round(&self, round: RecoveryRound, answered: ServerSet) -> bool {
         let Membership { phase1_quorum, phase2_quorum, .. } = self.epoch.membership;
-        // Where one is a quorum, what the lost disk held may have been known to nobody else.
+        // If a single server is a quorum, the lost disk may have held something that nobody else knows.
         phase1_quorum.min(phase2_quorum) > 1
             && self.rules.recovery_round_ends(self.other_voters(), round, answered)
     }
 
-    /// Second round, the server that is asked: as much as fits in one message.
+    /// Second round, at the server that is asked: reports as much as fits in one message.
     fn on_tell(&mut self, from: ServerId, incarnation: Incarnation, first: Slot, effects: &mut Effects<V>) {
         let history = &self.durable.history;
         let noted = self.durable.incarnation_of(self.config.me, from);
@@ -238,14 +237,14 @@ impl<V: Value, R: Rules> Replica<V, R> {
         let next = history.first_above(last).filter(|_| !reports.is_empty()).map(|(slot, _)| slot);
         let (promised, seen) = (self.durable.promised, self.seen.max(self.durable.promised));
         let own = self.epoch.name;
-        // The asker waits for an epoch that anybody has promised in, and never finishes before the last piece.
+        // This report cannot end the recovery if it shows a promise in a later epoch, or is not the last piece.
         let only_informs = promised.epoch > asked || next.is_some_and(|next| next <= own);
         if !self.rules.may_report(asked, own, only_informs) {
             // Whichever of the two lags gets what it lacks. A question promises nothing.
             return effects.send_at_once(from, self.catch_up_request());
         }
         let grant_term = self.rules.term_to_report(self.durable.grant_term, self.config.grant_term);
-        // A report of what is lost in the next crash would be no lie, but nor would it be of any use.
+        // Wait for the disk: to report what the next crash may lose would be safe, but useless.
         effects.send_when_durable(
             from,
             Message::DiskLoss(DiskLoss::Told {
@@ -260,7 +259,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         );
     }
 
-    /// Second round, the server that recovers.
+    /// Second round, at the recovering server: stores one piece of a report, and asks for the next.
     fn on_told(&mut self, from: ServerId, told: DiskLoss<V>, now: LocalTime, effects: &mut Effects<V>) {
         let DiskLoss::Told { incarnation, first, promised, seen, grant_term, reports, next } = told else {
             return;
@@ -291,7 +290,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Keeps what another server's disk holds for a slot, as if it were from the lost one.
+    /// Stores what another server reports for a slot, as if the lost disk had held it.
     fn keep_report(
         &mut self,
         Report { slot, view, command, committed }: Report<V>,
@@ -307,7 +306,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Every other server has reported: waits until no lease that the lost disk granted can run (4.3.4).
+    /// Once every other server has reported, waits until every lease that the lost disk may have granted is over (4.3.4).
     fn wait_for_grants(&mut self, now: LocalTime, effects: &mut Effects<V>) {
         let Some(&Recovering { told, promised, .. }) = self.recovering.as_ref() else { return };
         // Whoever has promised a view in a later epoch knows the change as chosen, so this server can learn the change first.
@@ -340,12 +339,12 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Both rounds, the server that recovers: asks those that have not answered.
+    /// Sends the request of the current round of a recovery to the servers that have not answered it.
     pub(crate) fn ask_unanswered(&mut self, effects: &mut Effects<V>) {
         let Some(recovering) = &mut self.recovering else { return };
         recovering.has_asked = true;
         let (noted, told, backoff) = (recovering.noted, recovering.told, recovering.backoff);
-        // Where nobody answers for long, this server may have no vote any more, and who knows that has no reason to speak to it.
+        // After a long silence this server may have lost its vote, and the servers that know so have no reason to contact it.
         if self.lacks_an_epoch() || backoff == BACKOFF_MAX {
             self.ask_for_epoch(effects);
         }
@@ -363,7 +362,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         let lacks = self.durable.history.committed().next();
         let Some(recovering) = self.recovering.as_mut() else { return };
         let asked = recovering.asked.entry(to).or_insert(lacks);
-        // What came another way in the meantime need not be told.
+        // Slots that were committed here meanwhile need no report.
         let first = (*asked).max(lacks);
         *asked = first;
         let incarnation = self.recovery_id();
@@ -376,7 +375,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     fn finish_recovery(&mut self, effects: &mut Effects<V>) {
         let Some(Recovering { promised, seen, grant_term, .. }) = self.recovering.take() else { return };
-        // A view of a later epoch hides which of this one were heard of. But a view that the lost disk led was promised by another.
+        // A view of a later epoch hides which views of this epoch were seen. But another server promised any view that the lost disk led.
         let attempted = if seen.epoch == self.epoch.name { seen } else { promised.max(self.first_view()) };
         self.persist(Record::Recovered { promised, attempted, grant_term }, effects);
         self.seen = self.seen.max(seen);

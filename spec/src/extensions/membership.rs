@@ -1,17 +1,17 @@
-//! Who counts, and how that changes while a group runs. The thesis takes the servers as given.
+//! Membership changes while a group runs. The thesis takes the servers as given.
 //!
 //! A change is a command like any other ([`Command::Change`](crate::Command::Change)). The slot in which it is chosen ends an
-//! *epoch* and names the next one; epoch 0 is the founders'. Each view is of one epoch, whose members alone elect its leader,
-//! vote and grant its lease. A leader goes on proposing behind a change that is not chosen yet; once it is, votes of that view
-//! behind it are void. Nobody has acknowledged any of it, because slots are committed in order.
+//! *epoch* and names the next one; epoch 0 is the founders'. Each view belongs to one epoch, whose members alone elect its leader,
+//! vote and grant its lease. A leader goes on proposing after a change that is not chosen yet. Once the change is chosen, that view's
+//! votes for later slots are void. No client was answered for those slots, because slots are committed in order.
 //!
 //! A server takes part in an epoch once it knows every slot before ([`Rules::may_join`]), so those who join catch up first, and
 //! those who are removed may go as soon as a slot of the next epoch is committed.
 //!
-//! A voter is a server and one of its disks. A server that lost that disk recovers within an epoch, by asking every other voter of
-//! it (`disk_loss.rs`), and in the next epoch once more, for the lost disk may have voted there as well; unless the change names its
-//! new disk, of which there is no vote there yet. Two voters whose disks an epoch does not name would wait for each other, so a leader
-//! has each new disk named as soon as it hears of it ([`change_of_disks`]).
+//! A voter is a server together with one of its disks. A server that lost that disk recovers within an epoch, by asking every other
+//! voter of the epoch (`disk_loss.rs`). It recovers again in the next epoch, where the lost disk may have voted too, unless the change
+//! names the new disk: then no older disk has voted there. Two voters whose disks an epoch does not name would wait for each other, so
+//! a leader proposes a change that names each new disk as soon as it hears of the disk ([`change_of_disks`]).
 
 use crate::paxos::election::Preparing;
 use crate::paxos::participation::Cause;
@@ -24,11 +24,11 @@ use crate::types::membership::{Epoch, Membership};
 use crate::types::message::Message;
 use crate::types::view::{ServerId, ServerSet, View};
 
-/// The change that a leader is to submit of its own accord: the same members, with the disks that they have now. None if its epoch
-/// names those, or another change is under way. Like an operator's change, it needs a nonce, and must wait for [`Epoch::refuses`].
+/// The change that a leader is to submit of its own accord: the same members, with their current disks. None if its epoch names those
+/// disks, or another change is under way. Like an operator's change, it needs a nonce, and must wait for [`Epoch::refuses`].
 ///
-/// It ends the recoveries of those disks. It also makes every change void that was written before them, and that some server may
-/// still hold a vote for. So no later epoch names an older disk.
+/// The change ends the recoveries of those disks. It also voids every change that was written before the disks existed, and that some
+/// server may still hold a vote for. So no later epoch names an older disk.
 pub fn change_of_disks(rules: &impl Rules, replica: &Replica<impl Value, impl Rules>) -> Option<Change> {
     let (Epoch { name, membership, contacts, .. }, me) = (&replica.epoch, replica.config.me);
     let is_outdated = |member| replica.durable.incarnation_of(me, member) > membership.disk_of(member);
@@ -48,8 +48,8 @@ pub fn names_own_disk<V, R>(replica: &Replica<V, R>) -> bool {
 }
 
 impl<V: Value, R: Rules> Replica<V, R> {
-    /// The same membership, where each member speaks by the disk that this server has heard of last. So a change ends the
-    /// recoveries of those whom it names.
+    /// Returns `membership` with each member's latest disk that this server has heard of. A change to that membership ends the
+    /// recoveries of those disks.
     #[must_use]
     pub fn with_disks(&self, membership: Membership) -> Membership {
         self.with_disks_by(&self.rules, membership)
@@ -64,7 +64,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         membership
     }
 
-    /// Ends the epoch, unless another change was quicker.
+    /// Applies a membership change: ends the epoch, unless another change has ended it first.
     pub(crate) fn apply_change(&mut self, slot: Slot, change: &Change, effects: &mut Effects<V>) -> Outcome {
         if self.rules.ends_epoch(self.epoch.name, change.replaces) {
             self.begin_epoch(self.epoch.next(slot, change), effects);
@@ -72,7 +72,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         self.outcome_of(change)
     }
 
-    /// Also the epoch that it is in, by a snapshot. A server that is no member hears of no leader, so it sends its clients away.
+    /// Enters an epoch; a snapshot may give the current one again. A non-member hears of no leader, so it sends its clients away.
     pub(crate) fn begin_epoch(&mut self, epoch: Epoch, effects: &mut Effects<V>) {
         let is_another = epoch.name != self.epoch.name;
         self.epoch = epoch;
@@ -81,7 +81,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             self.decide_whether_to_recover(effects);
         }
         if recovers && self.recovering.is_none() {
-            self.repair_or_await_leader(effects); // It need not any more, or has no vote.
+            self.repair_or_await_leader(effects); // It has no need to recover, or no vote.
         }
         self.answer_waiting(effects);
         if !self.members().any(|member| member == self.config.me) {
@@ -90,7 +90,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// What an operator is answered whose change is the one that brought this epoch, or comes too late, or may not be.
+    /// The outcome of a change, if that is known already: the change began this epoch, comes too late, or has no valid quorums.
     pub(crate) fn change_answered(&self, change: &Change) -> Option<Outcome> {
         if !change.membership.has_quorums() {
             return Some(Outcome::NoQuorums);
@@ -107,14 +107,14 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Whether it has heard of a later epoch than its own: then it lacks what ended that.
+    /// Whether this server has heard of a later epoch than its own, and so lacks the change that ended its own.
     pub(crate) fn lacks_an_epoch(&self) -> bool {
         self.seen.epoch > self.epoch.name
     }
 
     /// Whether this server was removed, and may be switched off.
     ///
-    /// Recoverability: once a slot behind the change is committed, a quorum of the new voters knows all before it.
+    /// Recoverability: once a slot after the change is committed, a quorum of the new voters knows all earlier slots.
     pub fn may_be_switched_off(&self) -> bool {
         let Epoch { name, removed, .. } = &self.epoch;
         removed.contains(self.config.me) && self.durable.history.committed() > *name
@@ -122,9 +122,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// May this server stand for leader, now that it misses one?
     ///
-    /// Also if it has heard of a later epoch: where all are gone who know it, somebody has to complete the change once more. But
-    /// then it asks everybody for what it lacks, and so does a server without a vote. That is how one that joins learns that it
-    /// is a member, and one that was removed that it is none.
+    /// It may even if it has heard of a later epoch: if all servers that know that epoch are gone, somebody has to complete the change
+    /// again. But it then also asks everybody for the slots that it lacks, as does a server without a vote. That is how a joining server
+    /// learns that it is a member, and a removed server that it is not.
     pub(crate) fn may_stand(&mut self, effects: &mut Effects<V>) -> bool {
         if matches!(self.role, Role::Leading(_)) || !self.takes_part() {
             return false;
@@ -139,7 +139,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         has_vote
     }
 
-    /// Asks everybody for what it lacks.
+    /// Asks every other member, and the leader of the highest view seen, for the chosen values that this server lacks.
     pub(crate) fn ask_for_epoch(&self, effects: &mut Effects<V>) {
         let mut asked: ServerSet = self.members().collect();
         asked.insert(self.seen.leader);
@@ -150,12 +150,12 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Below every view of the epoch that there will be.
+    /// A view below every view that will be attempted in this epoch.
     pub(crate) fn first_view(&self) -> View {
         View { epoch: self.epoch.name, number: 0, leader: self.config.me }
     }
 
-    /// Somebody speaks of a view of a later epoch, in which this server may not take part yet: it asks for what it lacks.
+    /// Handles a view of a later epoch, in which this server may not take part yet: asks that view's leader for the missing slots.
     ///
     /// The timer asks only the leader of the highest view, which may hear nobody. So any other view's leader is asked each time.
     pub(crate) fn hear_of_epoch(&mut self, view: View, effects: &mut Effects<V>) {
@@ -168,7 +168,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// A server that lacked slots from `first` on has been told: if it could not promise for want of them, it can now.
+    /// Repeats Prepare to a server that was just sent the slots from `first` on, if it could not promise without them.
     pub(crate) fn prepare_again(&self, to: ServerId, first: Slot, effects: &mut Effects<V>) {
         if let Role::Preparing(Preparing { view, .. }) = &self.role
             && first <= view.epoch
@@ -178,8 +178,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// The leader of `view` has committed and applied a change of the membership. The `former` members are told as well as the new
-    /// ones: nobody leads them in that view any more.
+    /// Announces a membership change that the leader of `view` has committed and applied. The `former` members are told as well as the
+    /// new ones, because nobody leads them in that view any more.
     pub(crate) fn announce_change(&self, view: View, former: ServerSet, effects: &mut Effects<V>) {
         let told = former.union(self.others().collect());
         let committed = Message::Committed { view, up_to: self.durable.history.committed() };
@@ -187,7 +187,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         told.iter().for_each(|to| effects.send_at_once(to, committed.clone()));
     }
 
-    /// A view ends with its epoch. Who led it stands in the next one at once, or makes room if it may not.
+    /// Leaves a view whose epoch has ended. A leader stands in the next epoch at once, or resigns if it may not.
     pub(crate) fn end_view(&mut self, effects: &mut Effects<V>) {
         let (view, led) = match &self.role {
             Role::Leading(leading) => (leading.view, true),

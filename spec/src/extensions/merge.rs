@@ -1,12 +1,12 @@
-//! One order over the logs of several groups, for whoever is to execute all of them: nothing else says of two groups which entry came first.
+//! One order over the logs of several groups, for servers that execute all of them. Nothing else orders entries of different groups.
 //!
-//! Both rules follow from what the groups have chosen and from nothing else. So all who execute do the same in the same order, whenever they
-//! hear of it; and where clients are answered only by those who execute, no command comes before one that was answered before it was sent.
+//! Both rules depend only on what the groups have chosen. So all executors apply the same entries in the same order, whenever those
+//! arrive. If only executors answer clients, no command is ordered before one that was answered before it was sent.
 //!
-//! - [`Turns`] (*Scaling Leader-Based Agreement Protocols*, 4.2): the groups take turns. One that has nothing to say holds up all others until
-//!   it gives its turns up, by an entry of its own log: so nobody gives up a turn that may have been taken.
-//! - [`Cuts`] (as in Scalog): now and then one group says in its log how long all logs are. What came since the last cut is next, group by
-//!   group. A group that has no leader adds nothing, and the others go on.
+//! - [`Turns`] (*Scaling Leader-Based Agreement Protocols*, 4.2): the groups take turns. An idle group holds up all others until it
+//!   gives up its turns. It does so by an entry in its own log, so that no turn is given up that may have been taken.
+//! - [`Cuts`] (as in Scalog): now and then one group records in its log how long all logs are. The entries since the last cut come
+//!   next, group by group. A group that has no leader adds nothing, and the others go on.
 //!
 //! `benches figures 004` shows what each rule costs.
 
@@ -19,7 +19,7 @@ use crate::extensions::shard::GroupId;
 pub trait Merge {
     /// The group whose next entry is next; none if that is not known yet.
     fn next(&self) -> Option<GroupId>;
-    /// Goes on behind that entry.
+    /// Advances past the entry of the group that `next` names.
     fn take(&mut self);
 }
 
@@ -31,12 +31,12 @@ pub struct Turns {
 }
 
 impl Turns {
-    /// So many groups that have said nothing.
+    /// The order of this many groups, before any entry.
     pub fn new(groups: GroupId) -> Self {
         Self { over: (0..groups).map(|_| 0).collect() }
     }
 
-    /// Goes on where [`Self::over`] was taken.
+    /// Resumes from the counts that [`Self::over`] returned.
     pub fn after(over: Vec<u64>) -> Self {
         Self { over }
     }
@@ -46,7 +46,7 @@ impl Turns {
         &self.over
     }
 
-    /// In the place of [`Merge::take`], where that entry says that its group gives up all its turns below `turn`.
+    /// Call this in place of [`Merge::take`] if the next entry says that its group gives up all its turns below `turn`.
     pub fn give_up(&mut self, turn: u64) {
         if let Some(over) = self.next().and_then(|group| self.over.get_mut(usize::from(group))) {
             *over = turn.max(*over);
@@ -66,22 +66,22 @@ impl Merge for Turns {
     }
 }
 
-/// Logs that are told up to one cut after the other.
+/// Logs that are merged cut by cut. A cut gives the length of each log.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug)]
 pub struct Cuts {
     /// How much of each log was taken.
     taken: BTreeMap<GroupId, u64>,
-    /// What was not told yet: how long each log was.
+    /// The cuts whose entries are not all taken yet.
     cuts: VecDeque<BTreeMap<GroupId, u64>>,
 }
 
 impl Cuts {
-    /// So much of each log is known already.
+    /// Resumes after `taken` entries of each log.
     pub fn after(taken: BTreeMap<GroupId, u64>) -> Self {
         Self { taken, cuts: VecDeque::new() }
     }
 
-    /// The next cut. It may name groups that are new; and where it is behind an earlier one, it adds nothing.
+    /// Adds the next cut. It may name new groups. A length below that of an earlier cut adds nothing.
     pub fn cut(&mut self, lengths: BTreeMap<GroupId, u64>) {
         self.cuts.push_back(lengths);
         self.drop_done();

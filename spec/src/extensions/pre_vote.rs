@@ -1,8 +1,8 @@
 //! Pre-votes: a server that misses a leader asks whether the others miss one too, and stands only if a quorum does. The thesis
 //! has no such thing; Raft does (Ongaro, *Consensus: Bridging Theory and Practice*, 9.6).
 //!
-//! Without it a server that is heard and hears nobody stands again and again, and each of its views ends the one of a leader
-//! that the others are content with. A pre-vote promises nothing, and safety does not rest on it: a candidate may stand without
+//! Without pre-votes, a server that can send but not receive stands again and again, and each of its views ends that of a working
+//! leader. A pre-vote promises nothing, and safety does not rest on it: a candidate may stand without any
 //! ([`Input::Campaign`](crate::Input::Campaign)).
 
 use serde::{Deserialize, Serialize};
@@ -16,14 +16,14 @@ use crate::types::message::Message;
 use crate::types::time::LocalTime;
 use crate::types::view::{ServerId, ServerSet, View};
 
-/// What a server has that misses a leader.
+/// The pre-votes that a server collects while it misses a leader.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct PreVotes {
     /// The view that it would attempt.
     pub view: View,
     /// Who would promise it.
     pub from: ServerSet,
-    /// Whether it has already let a server wait that has committed less.
+    /// Whether it has already withheld its pre-vote once from a server that has committed less.
     pub went_first: bool,
 }
 
@@ -42,11 +42,11 @@ impl<V: Value, R: Rules> Replica<V, R> {
         effects.arm(Timer::Election, again, again);
     }
 
-    /// Would this acceptor promise `view`, and does it miss a leader, too?
+    /// Gives a pre-vote if this acceptor would promise `view`, and misses a leader too.
     ///
-    /// If it has committed more than the sender it asks for pre-votes itself, and gives its own only the next time: a leader
-    /// that lags would have to catch up before it could serve anybody. A sender that lags by more than a window gets what it lacks
-    /// instead of a pre-vote: to catch up takes long, and its lease would keep the others from leading meanwhile.
+    /// If it has committed more than the sender, it first asks for pre-votes itself, and gives its own only on the next request: a leader
+    /// that lags would have to catch up before it could serve anybody. A sender that lags by more than a window gets the missing values
+    /// instead of a pre-vote: catching up takes long, and its lease would keep the others from leading meanwhile.
     pub(crate) fn on_pre_vote_request(
         &mut self,
         view: View,
@@ -94,10 +94,10 @@ impl<V: Value, R: Rules> Replica<V, R> {
             })
     }
 
-    /// A server of a later epoch asks for a pre-vote, so that epoch may have no leader, and may need this server to elect one. It
-    /// asks every such sender for what it lacks, because any one of them may hear nobody.
+    /// Handles a pre-vote request from a later epoch, which may have no leader, and may need this server to elect one. This server asks
+    /// every such sender for the missing slots, because any one sender may be unable to receive.
     ///
-    /// The view has not been attempted. So only its epoch is noted, and a lower view that is attempted there still is news.
+    /// The view has not been attempted. So only its epoch is noted, and a lower view that is attempted there still counts as new.
     pub(crate) fn on_pre_vote_request_of_later_epoch(&mut self, view: View, effects: &mut Effects<V>) {
         self.seen = self.seen.max(View { number: 0, ..view });
         self.reconcile(view.leader, view.epoch, effects);

@@ -1,5 +1,5 @@
-//! Many reads in one step. They leave a server as single inputs would, except that they share a round. [`equals_its_reads`] states that
-//! claim, and the model asks it in the states that a search has reached.
+//! Many reads in one step. They have the effect of single inputs, except that they share a round. [`equals_its_reads`] states that
+//! claim, and the model checks it in the states that a search has reached.
 
 use core::ops::Range;
 
@@ -9,7 +9,7 @@ use crate::types::command::Value;
 use crate::types::effect::{Delivery, Effect, Effects, ReadId};
 use crate::types::time::LocalTime;
 
-/// [`Replica::step`] for a batch of reads. One that is served at once changes nothing, so its lease serves those behind it too.
+/// [`Replica::step`] for a batch of reads. A read that is served at once changes nothing, so the lease serves the later reads too.
 ///
 /// Without lease reads, the round that the first read asks for confirms all of them: all have arrived before that round's request leaves.
 /// As single inputs, the others would wait for a second round.

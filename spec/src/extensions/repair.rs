@@ -1,14 +1,14 @@
-//! A disk that is damaged in part: how a server that knows what it promised and not all that it voted for takes part
-//! again. The thesis has no such thing.
+//! Repair of a partly damaged disk: how a server that still knows its promises, but has lost some votes, takes part again.
+//! The thesis has no such thing.
 //!
-//! Its caller says up to which slot votes may be missing ([`Record::Lacks`](crate::Record::Lacks)). The server takes no part
-//! before it knows what is chosen in each slot up to there ([`Rules::has_repaired`]): of such a slot its vote is no longer
-//! needed. It asks *every* other server in turn, for it may be that only one knows a value, which need not be the leader
-//! nor take part itself; and each passes on what it knows as chosen, as values or as a snapshot. A leader fills the slots
-//! up to there where nothing is proposed ([`DiskLoss::Lack`]), or the server would wait for the next updates.
+//! The caller says up to which slot votes may be missing ([`Record::Lacks`](crate::Record::Lacks)). The server takes no part until it
+//! knows the chosen value of each slot up to there ([`Rules::has_repaired`]), after which the lost votes are not needed. It asks *every*
+//! other server in turn, because only one may know a value, and that server need not lead or even take part. Each sends what it knows
+//! to be chosen, as values or as a snapshot. A leader fills the slots up to there that have no proposal ([`DiskLoss::Lack`]);
+//! otherwise the server would wait for the next updates.
 //!
 //! So servers whose disks are damaged in different places repair one another, as long as each value has one server that knows
-//! it as chosen, or a quorum that can still choose. If neither, they wait, and nothing wrong is ever said.
+//! it as chosen, or a quorum that can still choose. Otherwise they wait, and safety still holds.
 
 use serde::{Deserialize, Serialize};
 
@@ -21,7 +21,7 @@ use crate::types::message::{DiskLoss, Message};
 use crate::types::time::Span;
 use crate::types::view::ServerId;
 
-/// A server that lacks what its disk lost. All of it is volatile: after a crash it asks again.
+/// The state of a repair. It is volatile: after a crash the server asks again.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Repairing {
     /// Whom it asks next; itself, while it knows of no other server.
@@ -29,12 +29,12 @@ pub struct Repairing {
 }
 
 impl<V: Value, R: Rules> Replica<V, R> {
-    /// Whom it asks for what its disk lost, if that keeps it from taking part.
+    /// The state of this server's repair, while lost votes keep it from taking part.
     pub fn repairing(&self) -> Option<&Repairing> {
         self.repairing.as_ref()
     }
 
-    /// Waits for a leader, or first for what is needed to take part.
+    /// Begins a repair if this server may not take part yet, and otherwise waits for a leader.
     pub(crate) fn repair_or_await_leader(&mut self, effects: &mut Effects<V>) {
         match self.first_to_ask() {
             Some(next) if !self.takes_part() => {
@@ -48,7 +48,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// The first of the others. A server that knows of none names itself, and waits to hear of the epoch that added some.
+    /// The first other member. A server that knows of no other returns itself, and waits to hear of the epoch that added some.
     fn first_to_ask(&self) -> Option<ServerId> {
         self.others()
             .next()
@@ -68,13 +68,13 @@ impl<V: Value, R: Rules> Replica<V, R> {
         effects.arm(Timer::Retry, self.config.retry_interval, Span::ZERO);
     }
 
-    /// The server that is asked: what it knows as chosen, whether it takes part itself or not.
+    /// Answers a server that repairs its disk with the values known to be chosen, even if this server takes no part itself.
     pub(crate) fn on_lack(&mut self, from: ServerId, first: Slot, up_to: Slot, effects: &mut Effects<V>) {
         self.on_catch_up(from, (first, Slot::LAST), effects);
         self.fill_up_to(up_to, effects);
     }
 
-    /// What was lost may have arrived.
+    /// Ends a repair if all lost slots are now known to be chosen.
     pub(crate) fn end_repair(&mut self, effects: &mut Effects<V>) {
         if self.repairing.is_some() && self.takes_part() {
             self.repairing = None;

@@ -15,10 +15,10 @@ use crate::types::history::Slot;
 use crate::types::message::Report;
 use crate::types::slots::Slots;
 
-/// What an acceptor has reported so far that promised a view.
+/// The parts of one acceptor's promise that have arrived so far.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Reported<V> {
-    /// What it said.
+    /// The contents of those parts.
     pub said: Promised<V>,
     /// The slots that it has not reported about, in order.
     pub missing: Vec<Slots>,
@@ -32,7 +32,7 @@ impl<V> Default for Reported<V> {
 }
 
 impl<V> Reported<V> {
-    /// Adds a part. Of slots that are committed, here or there, nothing more need be said.
+    /// Adds a part. Slots that the candidate or the acceptor has committed need no further report.
     pub(crate) fn add(&mut self, part: Promised<V>, about: Slots, committed: Slot) {
         let is_missing = |slot| self.missing.iter().any(|missing| missing.contain(slot));
         self.said.reports.extend(part.reports.into_iter().filter(|report| is_missing(report.slot)));
@@ -45,8 +45,8 @@ impl<V> Reported<V> {
 }
 
 impl<V: Value, R: Rules> Replica<V, R> {
-    /// What a Promise says about these slots: chosen values as far as they fit into the first part, then each vote, in as many parts
-    /// as it takes. What is more than a window's worth is asked for again.
+    /// The parts of a Promise about these slots: the chosen values that fit into the first part, then every vote, in as many parts as it
+    /// takes. The parts end after a window's worth of bytes, and the candidate asks for the rest.
     pub(crate) fn report(&self, asked: Slots) -> Vec<Part<V>> {
         let history = &self.durable.history;
         let committed = history.committed();

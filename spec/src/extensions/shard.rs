@@ -1,9 +1,9 @@
-//! How several groups keep one store. Each orders the changes of some *partitions* of the keys by a log of its own. What concerns
-//! several groups, a transaction over their keys or a partition that moves, happens in all of them or in none (two-phase commit):
+//! How several groups keep one store. Each group orders the changes to some *partitions* of the keys in its own log. A transaction over
+//! several groups' keys, or the move of a partition, happens in all those groups or in none (two-phase commit):
 //!
-//! 1. Each group **prepares** its part: it checks it, and lets nobody else read or change what that is about
-//!    ([`Shard::prepare`]). The first one is the *coordinator*; the slot in its log names the transaction.
-//! 2. Once all have prepared, the coordinator **decides** to commit ([`Shard::decide`]). Anybody may have it abort before, so
+//! 1. Each group **prepares** its part: it checks the part, and locks its keys against other reads and changes
+//!    ([`Shard::prepare`]). The first group is the *coordinator*; the slot in its log names the transaction.
+//! 2. Once all have prepared, the coordinator **decides** to commit ([`Shard::decide`]). Until then anybody may make it abort, so
 //!    nobody waits for a client that has gone. The first decision counts.
 //! 3. Each other group **finishes** ([`Shard::finish`]): it carries its part out or drops it, as was decided. When all have, the
 //!    coordinator may forget the transaction ([`Shard::forget`]).
@@ -11,12 +11,12 @@
 //! Where the coordinator is one machine, two-phase commit stands still when that dies. Here it is a group, which goes on as long as a
 //! majority of its servers can talk.
 //!
-//! A [`Shard`] is changed by the group's log alone, so all its servers know the same. Whoever takes a transaction from group to group
-//! may die at any time, and others may go on with it. All of them owe the groups this:
+//! Only the group's log changes a [`Shard`], so all its servers agree on it. The client that drives a transaction from group to group
+//! may die at any time, and others may take over. Every driver must keep these rules:
 //!
 //! - to commit only if every group has said that it prepared;
 //! - to finish only as the coordinator has decided, and to forget only once every group has finished;
-//! - to have a group prepare the same part once at most, also where no answer came.
+//! - to have a group prepare the same part at most once, even if no answer came.
 //!
 //! The model explores two and three groups with a transaction, a moving partition and a late client (`model groups`), and shows what
 //! goes wrong without each of these rules.
@@ -31,7 +31,7 @@ use crate::types::history::Slot;
 
 /// The number of a group.
 pub type GroupId = u16;
-/// The number of a part of the keys, each of which is in one.
+/// The number of a partition of the keys. Each key is in exactly one partition.
 pub type Partition = u16;
 
 /// The group that coordinates every move, and so always knows which group has which partition.
@@ -42,31 +42,31 @@ pub const DIRECTORY: GroupId = 0;
 pub struct TransactionId {
     /// The group that decides.
     pub coordinator: GroupId,
-    /// Where it prepared.
+    /// The slot in which the coordinator prepared.
     pub slot: Slot,
 }
 
-/// A partition's way from one group to another.
+/// The move of a partition from one group to another.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Move {
-    /// Who has it.
+    /// The group that has the partition.
     pub from: GroupId,
-    /// Who is to have it.
+    /// The group that is to get it.
     pub to: GroupId,
 }
 
-/// What a transaction is about in one group. `W` is what the caller is to do there if it commits.
+/// One group's part of a transaction. `W` is the work that the caller does in that group if the transaction commits.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Part<K: Ord, W> {
     /// The keys that it reads and changes, by partition.
     pub keys: BTreeMap<Partition, BTreeSet<K>>,
-    /// The partitions that it moves, also those that neither come here nor leave.
+    /// The partitions that the transaction moves, including those that neither enter nor leave this group.
     pub moves: BTreeMap<Partition, Move>,
-    /// Whether nothing at all is to change here until it is over.
+    /// Whether the whole group is locked against changes until the transaction ends.
     pub freezes: bool,
     /// What is to be done.
     pub work: Vec<W>,
-    /// Of the coordinator's part: the other groups.
+    /// In the coordinator's part only: the other groups of the transaction.
     pub others: BTreeSet<GroupId>,
 }
 
@@ -109,13 +109,13 @@ pub enum Denial {
     Over,
 }
 
-/// What a group knows of the store that it has a part of.
+/// One group's share of the store: which partitions it has, and its open transactions.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Shard<K: Ord, W> {
     group: GroupId,
-    /// How many groups there were at first: a partition that never moved is where its number, modulo this, says.
+    /// How many groups there were at first. A partition that never moved is in the group `partition % initial_groups`.
     initial_groups: u16,
-    /// Who has the others, as far as this group was concerned.
+    /// The owners of the partitions that have moved, as far as this group took part in the moves.
     moved: BTreeMap<Partition, GroupId>,
     prepared: BTreeMap<TransactionId, Part<K, W>>,
     /// Transactions that this group coordinated and committed, and the others that may not have finished.
@@ -123,7 +123,7 @@ pub struct Shard<K: Ord, W> {
 }
 
 impl<K: Ord, W> Shard<K, W> {
-    /// That of one of several groups which have never moved a partition.
+    /// The shard of one of `initial_groups` groups, before any partition has moved.
     pub fn new(group: GroupId, initial_groups: u16) -> Self {
         let (moved, prepared, committed) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
         Self { group, initial_groups, moved, prepared, committed }
@@ -137,17 +137,17 @@ impl<K: Ord, W> Shard<K, W> {
             && self.prepared.is_empty()
     }
 
-    /// Who has a partition, as far as this group knows. The [directory](DIRECTORY) always does; every group knows whether it has it itself.
+    /// The owner of a partition, as far as this group knows. The [directory](DIRECTORY) knows all owners, and a group its own partitions.
     pub fn owner(&self, partition: Partition) -> GroupId {
         self.moved.get(&partition).copied().unwrap_or(partition % self.initial_groups)
     }
 
-    /// Where partitions are that are not where they were at first.
+    /// The owner of each partition that is not in its initial group.
     pub fn moved(&self) -> &BTreeMap<Partition, GroupId> {
         &self.moved
     }
 
-    /// Whether a group has one of so many partitions, or may get one by a move that is under way. Only the directory knows.
+    /// Whether a group owns any of the `partitions`, or may get one by a move that is under way. Only the directory knows.
     pub fn uses(&self, group: GroupId, partitions: Partition) -> bool {
         let mut moves = self.prepared.values().flat_map(|part| part.moves.values());
         moves.any(|way| way.to == group) || (0..partitions).any(|partition| self.owner(partition) == group)
@@ -166,7 +166,7 @@ impl<K: Ord, W> Shard<K, W> {
     /// May a key be read here?
     ///
     /// # Errors
-    /// Why not.
+    /// If the key is locked, or another group has its partition.
     pub fn may_read<Q: Ord + ?Sized>(&self, partition: Partition, key: &Q) -> Result<(), Denial>
     where
         K: Borrow<Q>,
@@ -174,10 +174,10 @@ impl<K: Ord, W> Shard<K, W> {
         self.admit(partition, |part| part.is_about(partition, key))
     }
 
-    /// May a key be changed here, by what concerns no other group?
+    /// May an update that concerns no other group change a key here?
     ///
     /// # Errors
-    /// Why not.
+    /// If the key or the whole group is locked, or another group has the key's partition.
     pub fn may_change<Q: Ord + ?Sized>(&self, partition: Partition, key: &Q) -> Result<(), Denial>
     where
         K: Borrow<Q>,
@@ -193,20 +193,20 @@ impl<K: Ord, W> Shard<K, W> {
         }
     }
 
-    /// Prepares the first part of a transaction, in this slot, and so becomes its coordinator. The caller has checked whatever
-    /// else the part rests on, here and below.
+    /// Prepares the first part of a transaction in this slot, which makes this group its coordinator. Here and in `prepare`, the caller
+    /// has checked the part's other preconditions.
     ///
     /// # Errors
-    /// Why it does not.
+    /// If the part conflicts with a prepared transaction, or a partition is not where the part expects it.
     pub fn begin(&mut self, slot: Slot, part: Part<K, W>) -> Result<TransactionId, Denial> {
         let id = TransactionId { coordinator: self.group, slot };
         self.add(id, part).map(|()| id)
     }
 
-    /// Prepares this group's part of a transaction that another one coordinates, or more of a part.
+    /// Prepares this group's part of a transaction that another group coordinates, or adds to a prepared part.
     ///
     /// # Errors
-    /// Why it does not.
+    /// As [`Self::begin`]; and if this group coordinates the transaction and has already decided it.
     pub fn prepare(&mut self, id: TransactionId, part: Part<K, W>) -> Result<(), Denial> {
         if id.coordinator == self.group && !self.prepared.contains_key(&id) {
             return Err(Denial::Over);
@@ -243,8 +243,8 @@ impl<K: Ord, W> Shard<K, W> {
         Ok(())
     }
 
-    /// Decides a transaction that this group coordinates, unless that has happened. Whether it commits, and the part that is to be
-    /// carried out here, now.
+    /// Decides a transaction that this group coordinates, unless it is decided already. Returns whether it commits, and the part that
+    /// the caller must now carry out.
     pub fn decide(&mut self, slot: Slot, commit: bool) -> (bool, Option<Part<K, W>>) {
         let id = TransactionId { coordinator: self.group, slot };
         match self.prepared.remove(&id) {
@@ -260,14 +260,14 @@ impl<K: Ord, W> Shard<K, W> {
         }
     }
 
-    /// What was decided of a transaction that this group coordinates; none if nothing was yet. What was forgotten, or never
-    /// prepared, is aborted: nobody who still waits for it can have prepared what was committed.
+    /// Whether a transaction that this group coordinates has committed; none while it is undecided. A forgotten or unknown transaction
+    /// counts as aborted: a committed one is forgotten only once no group waits for it.
     pub fn decision(&self, slot: Slot) -> Option<bool> {
         let id = TransactionId { coordinator: self.group, slot };
         (!self.prepared.contains_key(&id)).then(|| self.committed.contains_key(&slot))
     }
 
-    /// Ends this group's part of a transaction that another one has decided. The part that is to be carried out here, now.
+    /// Ends this group's part of a transaction that another group has decided. Returns the part that the caller must now carry out.
     pub fn finish(&mut self, id: TransactionId, commit: bool) -> Option<Part<K, W>> {
         if id.coordinator == self.group {
             return None; // It decides by itself.
@@ -277,12 +277,12 @@ impl<K: Ord, W> Shard<K, W> {
         Some(part)
     }
 
-    /// Takes back that this group has prepared its part, before it says so.
+    /// Undoes the preparation of a part, before this group has reported it as prepared.
     pub fn drop_part(&mut self, id: TransactionId) {
         self.prepared.remove(&id);
     }
 
-    /// All other groups have finished a transaction that this one coordinated.
+    /// Forgets a transaction that this group coordinated, once all other groups have finished it.
     pub fn forget(&mut self, slot: Slot) {
         self.committed.remove(&slot);
     }

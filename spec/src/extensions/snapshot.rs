@@ -1,9 +1,9 @@
-//! Snapshots of the state machine: forgetting the log behind one's own, and catching up by another server's
-//! where the log that would do is forgotten. Reconciliation in the thesis (4.3.5) sends values only, so no
-//! server could ever forget one.
+//! Snapshots of the state machine. A server forgets the log up to its own snapshot, and catches up from another server's snapshot if
+//! the slots that it lacks are forgotten. Reconciliation in the thesis (4.3.5) sends values only, so no server could ever forget a
+//! value.
 //!
-//! The content of a snapshot is the caller's business, and so is its way from server to server, in whatever
-//! pieces. The handlers say where there is one ([`Message::SnapshotOffer`]) and who needs it ([`Effect::Fetch`]).
+//! The caller owns the content of a snapshot, and moves it between servers in whatever pieces. The handlers only say which server has
+//! a snapshot ([`Message::SnapshotOffer`]) and which needs one ([`Effect::Fetch`]).
 
 use alloc::boxed::Box;
 
@@ -20,8 +20,7 @@ use crate::types::time::LocalTime;
 use crate::types::view::ServerId;
 
 impl<V: Value, R: Rules> Replica<V, R> {
-    /// What belongs to a snapshot of the state machine as it is once every [`Delivery::Apply`] listed so far is
-    /// carried out.
+    /// The handlers' part of a snapshot. It matches the state machine once every [`Delivery::Apply`] listed so far is carried out.
     pub fn snapshot(&self) -> Snapshot {
         let epoch = (self.epoch.name > Slot::NONE).then(|| self.epoch.clone());
         Snapshot { slot: self.applied, sessions: self.sessions.clone(), epoch: epoch.map(Box::new) }
@@ -66,8 +65,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
         })
     }
 
-    /// Leaves a view whose word 'chosen up to here' can no longer be trusted. Unlike a leader that learnt
-    /// another value it may well be the only leader, so with a bound quorum it goes on in a higher view, at once.
+    /// Leaves a view whose commit marks could be wrong after a snapshot. Unlike a leader that learnt another value, this one may well be
+    /// the only leader, so with a bound quorum it prepares a higher view at once.
     fn leave_for_snapshot(&mut self, now: LocalTime, effects: &mut Effects<V>) {
         match self.rules.departure(self.has_bound_quorum(now), false) {
             Departure::PrepareHigher => self.prepare(Cause::Snapshot, effects),
@@ -75,7 +74,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// The answer to a question about a slot that is compacted here.
+    /// Offers the snapshot to a server that has asked about a slot that is compacted here.
     pub(crate) fn offer_snapshot(&self, to: ServerId, effects: &mut Effects<V>) {
         let slot = self.durable.history.base();
         effects.send_at_once(to, Message::SnapshotOffer { slot }); // The snapshot is durable already.

@@ -22,8 +22,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
         self.is_granted(now) || (Some(now) < self.bound_until && binds_without_lease())
     }
 
-    /// A view is established. If this server's last view had grants, the new view gets one renewal interval for its own, and for its
-    /// first proposals. No refusal ends the view meanwhile.
+    /// Called when a view is established. If this server's last view had grants, the new view gets one renewal interval to collect its
+    /// own grants and send its first proposals. No refusal ends the view meanwhile.
     pub(crate) fn carry_over_to_view(&mut self, now: LocalTime) {
         if self.bound_until.is_some() && !self.rules.has(Mistake::SecondRefusalUnseats) {
             self.await_grants(now);
@@ -49,7 +49,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Steps down for a rival that may still need promises. This server's grant to itself shows which view's grants are in the way.
+    /// Steps down for a rival that may still need promises, and releases the grants in its way. This server's own grant names their view.
     pub(crate) fn give_way(&mut self, now: LocalTime, effects: &mut Effects<V>) {
         self.step_down(effects);
         if let Some(own) = self.grant.filter(|it| it.view.leader == self.config.me && now < it.until)

@@ -16,7 +16,7 @@ use crate::types::view::{ServerId, ServerSet, View};
 
 /// An answer may wait for the sync that is running, and then for its own. A server allows twice that.
 const DELAYS: i64 = 4;
-/// Under heavy loss, a long promise gets no acknowledgement for a while. A deaf candidate costs so many election timeouts.
+/// How many election timeouts a server waits for a deaf candidate. Under heavy loss, a long promise is not acknowledged for a while.
 const SILENT_TIMEOUTS: i64 = 3;
 /// A disk counts as hung once a sync has taken so many election timeouts.
 const HUNG_TIMEOUTS: i64 = 4;
@@ -24,7 +24,7 @@ const HUNG_TIMEOUTS: i64 = 4;
 const ROUNDS_MAX: u64 = 1024;
 /// The patience of a leader that [awaits a catch-up](awaits_catch_up). No renewal with this patience counts towards a stall.
 const WITHOUT_END: Span = Span(1 << 60);
-/// The wait before a forwarded request is repeated doubles so often. More would delay clients after a partition has healed.
+/// How often the wait before a forwarded request is repeated may double. More would delay clients after a partition has healed.
 const FORWARD_DOUBLINGS_MAX: u8 = 2;
 /// The wait of a server that is catching up, in intervals. Its requests are probably chosen, in slots that it has yet to learn.
 const FORWARD_INTERVALS_BEHIND: i64 = 32;
@@ -40,7 +40,7 @@ pub type Link = (ServerId, ServerId, Span);
 pub struct Stall {
     /// The view and its first free slot when the count began. The count begins anew once all slots before that one are committed.
     since: Option<(View, Slot)>,
-    /// Only those at which another voter could have taken over. A wait for an outage or a catch-up says nothing about the leader.
+    /// The renewals at which another voter could have taken over. A wait for an outage or a catch-up says nothing about the leader.
     renewals: u32,
     /// The servers that were [`Delays::slow`] during the count. A long value must not lose its progress because a back-off has ended.
     slow: ServerSet,
@@ -58,9 +58,9 @@ pub struct Forwarded {
 /// A member that is up and in touch, which may be this server.
 #[derive(Clone, Copy, Debug)]
 pub struct Reachable {
-    /// Which one.
+    /// The member.
     pub server: ServerId,
-    /// The way there and back.
+    /// The round-trip time to it.
     pub round_trip: Span,
     /// How long its last sync took, or its pending one has taken so far if that is longer.
     pub sync: Span,
@@ -85,7 +85,7 @@ pub struct Delays {
     pub advancing: ServerSet,
     /// The members that are out of this server's reach, and that one of its peers hears.
     pub heard_elsewhere: ServerSet,
-    /// Between all servers, as they have last reported them.
+    /// The links between all servers, as last reported.
     pub links: Vec<Link>,
     /// See [`stall`].
     pub stall: Stall,
@@ -100,7 +100,7 @@ pub struct Delays {
     pub is_behind: bool,
     /// How old a member's last report about its disk can be.
     pub report_age_max: Span,
-    /// Where the first copy of a leader's oldest proposal is still arriving.
+    /// The servers at which the first copy of a leader's oldest proposal is still arriving.
     pub proposal_arrives_at: ServerSet,
     /// A leader's first free slot when its retry timer last ran out.
     pub next_at_retry: Option<Slot>,
@@ -108,7 +108,7 @@ pub struct Delays {
     pub promise_silent_for: Option<Span>,
     /// How long calls wait for its state machine.
     pub backlog: Span,
-    /// If it has ever ignored all messages, as with a full disk: for how long it has listened again.
+    /// For how long this server has been receiving again, if it has ever ignored all messages, as with a full disk.
     pub listens_for: Option<Span>,
 }
 
@@ -117,7 +117,7 @@ pub struct Delays {
 pub enum Verdict {
     /// Give it to [`Replica::step`].
     Expire,
-    /// Let the timer run on, for the first time and a random part of the second. It stays overdue.
+    /// Extend the timer by the first span plus a random part of the second. It stays overdue.
     PutOff(Span, Span),
     /// Call [`renew`] with this patience.
     Renew(Span),
@@ -153,7 +153,7 @@ pub fn decide(replica: &Replica<impl Value, impl Rules>, timer: Timer, delays: &
                 _ => Verdict::Expire,
             }
         }
-        // The timer keeps its interval, so that a new leader gets the requests as soon as ever.
+        // The timer keeps its interval, so that a new leader gets the requests without extra delay.
         (Timer::Forward, _) if awaits_answer(replica, delays) => {
             Verdict::PutOff(config.forward_interval, Span::ZERO)
         }
@@ -301,7 +301,7 @@ fn other_voters(replica: &Replica<impl Value, impl Rules>, delays: &Delays, serv
     others
 }
 
-/// The timeout of [`Timer::Renew`] for a leader that allows answers so much time, in place of one term.
+/// Handles [`Timer::Renew`] for a leader that waits `patience` for answers, in place of one term.
 pub fn renew<V: Value>(
     replica: &mut Replica<V, impl Rules>,
     patience: Span,
@@ -314,8 +314,8 @@ pub fn renew<V: Value>(
     replica.on_renew_timeout(terms(replica, patience), now, effects);
 }
 
-/// Which of the members that are `catching_up` get no proposals, and their values later. None, unless the others that are `up` make a
-/// quorum with this leader, and without a hung disk. `sync` gives a member's [`Reachable::sync`].
+/// The members that get no proposals, and learn the values later: all that are `catching_up`, if the others that are `up` and have no
+/// hung disk make a quorum with this leader, and otherwise none. `sync` gives a member's [`Reachable::sync`].
 pub fn skipped(
     replica: &Replica<impl Value, impl Rules>,
     catching_up: ServerSet,
@@ -350,8 +350,8 @@ fn awaits_catch_up(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -
         && !is_quorum_of_both_phases(replica, others)
 }
 
-/// Whether a leader is to resign, given the peers by whose clocks its own has stopped. Its timers would then repeat nothing and notice
-/// no stall, while the rounds of its reads keep the others from electing. Fewer than a quorum may have wrong clocks themselves.
+/// Whether a leader is to resign because the peers in `outrun_by` find that its clock has stopped. Its timers would repeat nothing and
+/// notice no stall, while its reads' rounds keep the others from electing. Fewer peers than a quorum may have wrong clocks themselves.
 pub fn resigns_for_clock(replica: &Replica<impl Value, impl Rules>, outrun_by: ServerSet) -> bool {
     matches!(replica.role(), Role::Leading(_))
         && replica.rules().is_quorum(&replica.epoch().membership, Phase::One, outrun_by)
@@ -370,7 +370,7 @@ fn may_hold_up_others(replica: &Replica<impl Value, impl Rules>, delays: &Delays
 fn awaits_leader(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> bool {
     let (timeout, promised) = (replica.config().election_timeout, replica.durable().promised);
     let waited = Span(timeout.0.saturating_add(delays.overdue.0));
-    // An election waits for disks and promises. A leader's renewals do not, so a dead one is missed as soon as ever.
+    // An election waits for disks and promises. A leader's renewals do not, so a dead leader is missed without extra delay.
     let has_candidate = replica.grant().map_or(View::NONE, |grant| grant.view) < promised;
     let is_electing = has_candidate && delays.reachable.iter().any(|it| it.server == promised.leader);
     let promise_silent_for = delays.promise_silent_for.filter(|_| has_candidate);

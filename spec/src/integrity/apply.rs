@@ -20,7 +20,7 @@ pub struct Trust {
     database: Database,
     /// The random number that the database has stored too, if it can.
     origin: Option<u64>,
-    /// An origin that the database may have stored. A crash must not make that one foreign.
+    /// An origin that was offered to the database, which may have stored it. A crash must not make that origin look foreign.
     offered: Option<u64>,
     /// The snapshots up to here are of a copy that was outvoted later. Its mistake may have been in its state before any result showed it.
     wrong_up_to: Slot,
@@ -39,7 +39,7 @@ pub struct Trust {
     dispute: Option<Dispute>,
 }
 
-/// What 0.1.6 and 0.1.7 have stored of copies that differ. No verdict covers it, so only the operator ends it.
+/// A dispute between copies, as 0.1.6 and 0.1.7 stored it. No verdict covers it, so only the operator ends it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Dispute {
     with: ServerSet,
@@ -73,7 +73,7 @@ impl Trust {
         self.dispute.map(|it| Doubt { disputers: it.with, slot: it.range.to }).or(self.split)
     }
 
-    /// The operator holds this copy to be right. Its database need not name its origin any more. `snapshot` is its latest.
+    /// The record after the operator has declared this copy right. Its database need not name its origin. `snapshot` is the latest one.
     #[must_use]
     pub fn kept(self, snapshot: Slot) -> Self {
         Self {
@@ -89,7 +89,7 @@ impl Trust {
         }
     }
 
-    /// This copy is wrong, with its database and all of its snapshots.
+    /// The record after this copy has been found wrong, with its database and all of its snapshots.
     #[must_use]
     pub fn discarded(self) -> Self {
         let database = if self.database == Database::Own { Database::Suspect } else { self.database };
@@ -105,7 +105,7 @@ impl Trust {
         }
     }
 
-    /// Why a database that has updates is neither adopted nor replaced, if it is.
+    /// Why the server must stop, if a database that has updates can be neither adopted nor replaced.
     fn refusal(&self, directory: StoredTrust, on_disk: Slot, named: Option<u64>) -> Option<StopReason> {
         let may_replace = |origin: u64| match directory.made_by {
             MadeBy::Init => false,
@@ -133,7 +133,7 @@ enum Database {
     Own,
     /// It is older than the data directory, or was outvoted.
     Suspect,
-    /// It had this slot before the cluster did.
+    /// The database had this slot before the cluster did.
     Ahead(Slot),
     /// It had updates before its server first ran. That stays known if the server has logged a value before it stops.
     Foreign,
@@ -166,7 +166,7 @@ pub struct StoredTrust {
     pub made_by: MadeBy,
     /// A hash of the ids of the cluster, the server and the group: the upper half of a new origin.
     pub owner: u32,
-    /// Gives the lower half.
+    /// A random number, for the lower half of a new origin.
     pub random: u64,
 }
 
@@ -228,11 +228,11 @@ pub enum StopReason {
     NoOrigin,
     /// The database has updates, though its server is new.
     NotEmpty,
-    /// The first slot was delivered after the second.
+    /// The update in the first slot was delivered when the log had already reached the second.
     OutOfOrder(Slot, Slot),
 }
 
-/// How far one state machine is, and whether it can be believed.
+/// How far one state machine has got, and whether it can be trusted.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Applier {
     trust: Trust,
@@ -251,7 +251,7 @@ pub struct Applier {
     unbound: Option<u64>,
 }
 
-/// What changes it.
+/// The inputs.
 impl Applier {
     /// `takes_snapshots` may be slow, and is called only for a state that is to be replaced. Without snapshots nothing could
     /// replace that state, so it is adopted.
@@ -298,13 +298,13 @@ impl Applier {
         }
     }
 
-    /// The database was [given its origin](Self::origin_to_store), and now names this one.
+    /// Notes the origin that the database names after it was [given one](Self::origin_to_store).
     pub fn on_origin_stored(&mut self, origin: Option<u64>) {
         self.trust.origin = self.unbound.take().filter(|&given| origin == Some(given));
         self.trust.offered.take_if(|_| self.trust.origin.is_some());
     }
 
-    /// The next update. While the state machine [lacks a state](Self::lacks_state), the caller keeps it for later.
+    /// Decides what to do with the next update. While the state machine [lacks a state](Self::lacks_state), the caller keeps the update.
     #[inline]
     pub fn on_update(&mut self, slot: Slot) -> Step {
         if slot <= self.restored || self.lacks_state() {
@@ -322,7 +322,7 @@ impl Applier {
         }
     }
 
-    /// The log has no further update up to this slot. Returns whether that is news.
+    /// Notes that the log has no further update up to this slot. Returns whether the position has advanced.
     #[inline]
     pub fn reach(&mut self, slot: Slot) -> bool {
         let is_news = !self.lacks_state() && self.position < Some(slot);
@@ -332,8 +332,8 @@ impl Applier {
         is_news
     }
 
-    /// The caller has taken [what it was to](Self::plan_restore) from a snapshot. If that was nothing although the state machine lacks
-    /// the snapshot's slots, the state machine needs another snapshot.
+    /// Notes that the caller has restored from a snapshot [as planned](Self::plan_restore). If the plan was to take nothing although the
+    /// state machine lacks the snapshot's slots, the state machine needs another snapshot.
     pub fn on_snapshot(&mut self, slot: Slot, last_update: Slot) {
         match self.plan_restore(slot, last_update) {
             RestorePlan::Nothing => return self.lacks_state |= !self.has_passed(slot),
@@ -365,7 +365,7 @@ impl Applier {
         self.chosen = self.chosen.max(slot);
     }
 
-    /// At some moment since the start, no slot after this one was chosen. Tell it before any later update.
+    /// Notes that, at some moment since the start, no slot after `end` was chosen. Call this before any later update.
     pub fn on_log_end(&mut self, end: Slot) {
         (self.chosen, self.knows_end) = (self.chosen.max(end), true);
         if self.on_disk() > end && self.refusal.is_none() {
@@ -389,20 +389,20 @@ impl Applier {
         outvoted
     }
 
-    /// The state after an update is frozen. If that is the [awaited snapshot](Self::awaits_snapshot), the operator's word ends there.
+    /// Notes a frozen state. If it is the [awaited snapshot](Self::awaits_snapshot), the operator's trust ends at `last_update`.
     pub fn on_frozen(&mut self, last_update: Slot) {
         if self.awaits_snapshot() {
             self.trust.trusted_up_to = Some(last_update);
         }
     }
 
-    /// The audit has confirmed this copy's state of a slot. Tell it before a snapshot of that state is stored.
+    /// Notes that the audit has confirmed this copy's state at a slot. Call this before a snapshot of that state is stored.
     pub fn on_confirmed(&mut self, slot: Slot) {
         self.trust.audited_up_to = self.trust.audited_up_to.map(|it| it.max(slot));
     }
 }
 
-/// What it allows.
+/// The decisions.
 impl Applier {
     /// What the server must store, before it calls the state machine, logs a value, writes a snapshot or stops.
     pub fn trust(&self) -> Trust {
@@ -414,7 +414,7 @@ impl Applier {
         self.refusal
     }
 
-    /// The origin to give the database now. One that is adopted gets it only when it has turned out not to be ahead.
+    /// The origin to give the database now. An adopted database gets it only once it is known not to be ahead of the cluster.
     pub fn origin_to_store(&self) -> Option<u64> {
         self.unbound.filter(|_| self.is_current() || !self.lacks_state() && self.trust.offered.is_none())
     }
@@ -504,7 +504,7 @@ impl Applier {
         self.trust.split.is_some()
     }
 
-    /// Whether this copy answers nothing for either reason.
+    /// Whether this copy answers nothing, because it is unfit or the audit is split.
     #[inline]
     pub fn is_in_doubt(&self) -> bool {
         self.is_unfit() || self.is_split()
@@ -522,7 +522,7 @@ impl Applier {
         self.is_trusted() && self.position >= Some(index)
     }
 
-    /// The same in the merged order, where all rounds below `round` must be `executed`.
+    /// Whether a read may be served in the merged order, where all rounds below `round` must be `executed`.
     ///
     /// That is linearizable if `round` is the first group's next turn, by a linearizable read. No executor can have passed that turn,
     /// and the first group begins each round. So whatever was answered before is in an earlier round.
@@ -545,18 +545,18 @@ impl Applier {
         }
     }
 
-    /// The slot up to which the log is done.
+    /// The slot up to which the log has been processed.
     #[inline]
     pub fn position(&self) -> Slot {
         self.position.unwrap_or(Slot::NONE)
     }
 
-    /// Whether it knows with which state the log begins.
+    /// Whether the state with which the log begins is known.
     pub fn has_position(&self) -> bool {
         self.position.is_some()
     }
 
-    /// The last update that is recalled, and not applied.
+    /// The last update that the database had at the start. Updates up to it are recalled, and not applied.
     #[inline]
     pub fn on_disk(&self) -> Slot {
         self.on_disk.unwrap_or(Slot::NONE)

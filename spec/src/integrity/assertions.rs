@@ -97,7 +97,7 @@ impl Allowed {
         fell.or((it.applied > committed).then_some(Violation::AppliedPastGap(it.applied, committed)))
     }
 
-    /// The same for the guards, if the call was made at `now`.
+    /// Checks the guards after a call at `now` with the effects `done`. If a guard is broken, the effects must not be carried out.
     pub fn guard<V: Value, R>(self, it: &Replica<V, R>, now: LocalTime, done: &[Effect<V>]) -> Option<Guard> {
         let after = Self::of(it);
         if let Some((view, ..)) = after.led.filter(|led| led.0.epoch != it.epoch.name) {

@@ -39,7 +39,7 @@ pub struct Digest {
 }
 
 impl Digest {
-    /// What a copy reports whose word must end a round of which it has no hash.
+    /// The digest that a trusted copy reports when it must end a round of which it has no hash.
     const UNKNOWN: Self = Self { version: u32::MAX, hash: 0 };
 
     fn contradicts(self, other: Self) -> bool {
@@ -137,15 +137,15 @@ pub struct Audit {
     verdict_version: u32,
 }
 
-/// What changes it.
+/// The inputs.
 impl Audit {
-    /// Begins an audit at a slot up to which all copies take the updates for settled.
+    /// Begins an audit in which all copies treat the updates up to `slot` as settled.
     pub fn settled_at(slot: Slot, version: u32) -> Self {
         let tally = Tally { settled: slot, point: slot, last_update: slot, ..Tally::default() };
         Self { tally, version, round: Some(0), later: Some(0), restored: Slot::NONE, verdict_version: 0 }
     }
 
-    /// For a copy that goes on from the snapshot with this audit.
+    /// Adapts a snapshot's audit for a copy of this version that resumes from the snapshot.
     #[must_use]
     pub fn resumed_by(mut self, version: u32) -> Self {
         if version != self.version {
@@ -155,14 +155,14 @@ impl Audit {
         Self { version, restored: self.tally.last_update, ..self }
     }
 
-    /// The next update, with the hash of it and its result. That is none if the result is lost, or of another version.
+    /// Adds the next update. `hash` covers the update and its result, and is none if the result is lost or of another version.
     #[inline]
     pub fn on_update(&mut self, slot: Slot, hash: Option<u64>) {
         self.tally.last_update = slot;
         self.later = self.later.zip(hash).map(|(sum, hash)| sum.wrapping_add(hash));
     }
 
-    /// The next entry. It opens a round if none is open, and so does the end of a round.
+    /// Counts the next entry. A new round opens if none is open, and again if the entry ends a round.
     pub fn on_entry(&mut self, me: ServerId, Entry { point, report }: Entry) -> Option<Outvoted> {
         self.open_round();
         if !self.is_open() || point != self.tally.point {
@@ -186,7 +186,7 @@ impl Audit {
         }
     }
 
-    /// A copy that has taken part in a split loses with its report, even to a verdict of another version.
+    /// Compares this copy with a verdict. A copy whose report was on the losing side of a split is outvoted even by another version.
     fn judge(&mut self, me: ServerId, verdict: Digest, by: ServerSet) -> Option<Outvoted> {
         self.verdict_version = verdict.version;
         let (point, own) = (self.tally.point, self.own(me)?);
@@ -200,7 +200,7 @@ impl Audit {
     }
 }
 
-/// What it says.
+/// The queries.
 impl Audit {
     /// The updates up to here have a verdict or a waiver.
     pub fn settled(&self) -> Slot {
@@ -260,7 +260,7 @@ impl Audit {
         (point > self.tally.settled.max(self.restored)).then_some(point)
     }
 
-    /// This copy's results in that round. A database that has lost them stands by its report.
+    /// This copy's digest of the round that ends at `next_point`. If it has lost the results, its earlier report counts.
     fn own(&self, me: ServerId) -> Option<Digest> {
         let hash = if self.is_open() { self.round } else { self.later };
         hash.map(|hash| Digest { version: self.version, hash }).or_else(|| self.reported(me))

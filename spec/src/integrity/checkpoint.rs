@@ -77,7 +77,7 @@ pub fn without_snapshot<V: Value>(records: &[Record<V>]) -> Durable<V> {
     records.iter().cloned().chain([Record::Lacks { up_to: Slot::NONE, snapshot: true }]).collect()
 }
 
-/// The record that a start must add if the records do not mention the disk's incarnation, so that the earlier state is lost.
+/// The record that begins a recovery. A start must add it if no record mentions the disk's incarnation: the earlier state is lost.
 pub fn begin_recovery<V>(durable: &Durable<V>, disk: Incarnation) -> Option<Record<V>> {
     (disk > durable.incarnation).then_some(Record::Recovering(disk))
 }

@@ -129,11 +129,11 @@ impl Starts {
 /// This server's log, as the peers are told of it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct OwnLog {
-    /// Of this start.
+    /// The generation of this start.
     pub generation: Generation,
-    /// As last reported.
+    /// The log's extent, as last reported.
     pub extent: LogExtent,
-    /// As stored.
+    /// Which start wrote which records, as stored.
     pub starts: Starts,
 }
 

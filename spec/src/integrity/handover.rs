@@ -35,8 +35,8 @@ pub enum Handover {
     To(ServerId),
 }
 
-/// The oldest call has `waited` for the leader's state machine, which has `applied` one slot of a log that ends at `last`. `voters`
-/// are the others that are heard, keep up and are not in doubt, each with the slot that its state machine has applied.
+/// Decides on a hand-over. The oldest call has `waited` for the leader's state machine, which has `applied` a log that ends at `last`.
+/// `voters` are the others that are heard, keep up and are not in doubt, each with the slot that its state machine has applied.
 pub fn decide(
     is_unfit: bool,
     (waited, limit): (Span, Span),

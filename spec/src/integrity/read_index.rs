@@ -15,19 +15,19 @@ pub struct Reads<T> {
 }
 
 impl<T> Reads<T> {
-    /// Numbers begin at random, so that no answer fits which was meant for an earlier start, or for another table.
+    /// An empty table. Numbers begin at random, so that no answer meant for an earlier start or another table matches a read.
     pub fn new(random: u64) -> Self {
         Self { number: random >> 1, waiting: BTreeMap::new(), indexed: BTreeSet::new() }
     }
 
-    /// Returns the number for the question to the leader.
+    /// Adds a read, and returns the number for its question to the leader.
     pub fn push(&mut self, read: T) -> u64 {
         self.number += 1;
         self.waiting.insert(self.number, (read, None));
         self.number
     }
 
-    /// The leader has named a read index. The first counts, or repeated answers could keep the read waiting.
+    /// Notes the read index that the leader has named. Only the first counts, or repeated answers could keep the read waiting.
     pub fn on_index(&mut self, number: u64, index: Slot) {
         if let Some((_, known)) = self.waiting.get_mut(&number) {
             self.indexed.insert((*known.get_or_insert(index), number));

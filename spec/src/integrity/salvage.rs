@@ -15,7 +15,7 @@ use crate::{
 /// slots last for four months. A clock would not do, since each founder must reach the same number alone.
 const SLOTS_SKIPPED: u64 = 1 << 40;
 
-/// The slot after which a cluster begins that is restored from a backup of this slot; none if the slots are used up.
+/// The slot after which a restored cluster begins, given the slot of its backup; none if the slots are used up.
 pub fn restored_slot(backup: Slot) -> Option<Slot> {
     backup.0.checked_add(SLOTS_SKIPPED).map(Slot)
 }
@@ -47,7 +47,7 @@ pub struct Founding {
 /// A group's salvaged log.
 #[derive(Debug)]
 pub struct Salvaged<V> {
-    /// The place of the disk from whose snapshot it begins.
+    /// The index of the disk from whose snapshot the log begins.
     pub source: usize,
     /// What to give an empty state machine.
     pub deliveries: Vec<Delivery<V>>,

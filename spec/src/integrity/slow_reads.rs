@@ -28,8 +28,8 @@ impl SlowReads {
         known.2 = until;
     }
 
-    /// Forgets the reads that one peer has executed for `limit`, if this server is the first of the other working `executors`, and
-    /// not the only one. So the last stays free, however slow the query is.
+    /// Forgets the reads that a single peer has executed for `limit`, so that this server tries them. Only the first of the other working
+    /// `executors` does so, and only if there are two or more. So the last executor stays free, however slow the query is.
     pub fn admit_overdue(&mut self, me: ServerId, executors: ServerSet, limit: Span, now: LocalTime) {
         self.0.retain(|_, &mut (peers, since, _)| {
             let free = executors.without(peers);
@@ -37,17 +37,17 @@ impl SlowReads {
         });
     }
 
-    /// Whether this server's state machine must not be given a read.
+    /// Whether a peer executes this read, so that this server's state machine must not be given it.
     pub fn is_elsewhere(&self, number: u64) -> bool {
         self.0.contains_key(&number)
     }
 
-    /// Whether no read is.
+    /// Whether no peer is known to execute a slow read.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Call this only after the waiting reads were turned away: a peer may have answered one while it waited here.
+    /// Forgets expired notices. Call this only after the waiting reads were turned away: a peer may have answered one meanwhile.
     pub fn expire(&mut self, now: LocalTime) {
         self.0.retain(|_, (.., until)| now < *until);
     }

@@ -34,9 +34,9 @@ pub struct Facts {
     pub has_log: bool,
     /// The other members of all groups.
     pub peers: ServerSet,
-    /// The peers that it has heard since its own start, and in their latest start.
+    /// The peers that this server has heard since its own start, and in their latest start.
     pub heard: ServerSet,
-    /// Those among them that know the switch.
+    /// The peers in `heard` that know the switch.
     pub upgraded: ServerSet,
 }
 
@@ -63,7 +63,7 @@ impl Facts {
     }
 }
 
-/// Whether a server whose groups have come so far listens to a peer.
+/// Whether a server listens to a peer, given the furthest stage of the server's groups.
 pub fn listens(furthest: Stage, is_peer_upgraded: bool) -> bool {
     is_peer_upgraded || furthest != Stage::Switched
 }

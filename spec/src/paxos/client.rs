@@ -59,7 +59,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         self.waiting.insert(request, command, self.config.waiting_max);
     }
 
-    /// What a request is answered with whose outcome is known already.
+    /// The outcome of a request, if that is known already.
     pub(crate) fn answered(&self, command: &Command<V>) -> Option<Outcome> {
         let update = match command {
             Command::Update(update) => update,
@@ -84,8 +84,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Where requests may be sent: the leader of the promised view, unless that is this server, which
-    /// would know if it led, or one that may lead no more.
+    /// Where requests may be sent: the leader of the promised view. None if that is this server, which would know if it led, or a
+    /// server that is no longer a voter.
     #[must_use]
     pub fn leader_hint(&self) -> Option<ServerId> {
         let View { leader, .. } = Some(self.durable.promised).filter(|&promised| promised > View::NONE)?;
@@ -97,7 +97,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         self.arm_forward(effects);
     }
 
-    /// A request is about to wait: the timer runs from the first.
+    /// Starts the forward timer if no request waits yet. Call it before the new request is added.
     fn arm_forward(&self, effects: &mut Effects<V>) {
         if self.waiting.is_empty() {
             effects.arm(Timer::Forward, self.config.forward_interval, Span::ZERO);
@@ -129,7 +129,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// A request came from the server that its client reached. That server answers it, when it applies it.
+    /// Handles a request that another server has forwarded. That server answers the client when it applies the request.
     pub(crate) fn on_forward(&mut self, from: ServerId, command: Command<V>, effects: &mut Effects<V>) {
         let Some(request) = command.request() else { return };
         if self.answered(&command).is_some() {
@@ -147,7 +147,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// The server that was taken for the leader is none: the client decides what to do.
+    /// Handles the refusal of a forwarded request by a server that does not lead. The client decides what to do.
     pub(crate) fn on_redirect(&mut self, request: RequestId, view: View, effects: &mut Effects<V>) {
         if matches!(self.role, Role::Follower) && self.waiting.remove(&request) {
             effects.answer(request, Outcome::Redirect(view));

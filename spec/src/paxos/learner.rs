@@ -22,12 +22,12 @@ const QUESTIONS_MAX: usize = 32;
 /// How often they are repeated in vain before this server waits until it hears again what is chosen.
 const REPEATS_MAX: u8 = 6;
 
-/// A server that asks for what it lacks, until it has it.
+/// The state of a server that asks for missing chosen values.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct CatchingUp {
     /// `committedSeq` when it asked last.
     pub committed: Slot,
-    /// How much longer than at first it waits for answers, in doublings.
+    /// How often the wait for answers has been doubled.
     pub backoff: u8,
 }
 
@@ -113,8 +113,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
         effects.arm(Timer::CatchUp, first.times(1 << backoff), Span::ZERO);
     }
 
-    /// Asks for what is still missing, and goes on until nothing is: each time sooner if there was an answer, and later if
-    /// there was none. A follower asks the leader, and a leader the others in turn.
+    /// Asks again for the missing values, until none is missing. The wait shrinks after an answer, and grows after none. A follower asks
+    /// the leader, and a leader asks the others in turn.
     pub(crate) fn on_catch_up_timeout(&mut self, effects: &mut Effects<V>) {
         let committed = self.durable.history.committed();
         let backoff = match self.catching_up.take() {
@@ -135,7 +135,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// The slots above `slot` of which this server need not ask. Votes in the promised view are among them: its leader will say
+    /// The slots above `slot` that this server need not ask for. They include its votes in the promised view, whose leader will say
     /// whether they are chosen, unless the epoch of that view is over.
     fn held_above(&self, slot: Slot) -> impl Iterator<Item = Slot> + '_ {
         let Durable { history, promised, .. } = &self.durable;
@@ -144,8 +144,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
         history.above(slot).filter(move |(_, entry)| is_held(entry)).map(|(slot, _)| slot)
     }
 
-    /// The first and the last slot of each gap in what this server holds above its committed slots. What it has never heard of
-    /// is a gap without an end.
+    /// The first and the last slot of each gap in what this server holds above its committed slots. If it holds nothing there, the one
+    /// gap has no end.
     fn gaps(&self) -> impl Iterator<Item = (Slot, Slot)> + '_ {
         let committed = self.durable.history.committed();
         let mut next = committed.next();
@@ -157,8 +157,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
             .chain(gaps.filter(|(first, end)| first < end).map(|(first, end)| (first, Slot(end.0 - 1))))
     }
 
-    /// Reconciliation, the server that is asked: as many chosen values as fit, in parts that a lost datagram takes little
-    /// from, or a snapshot that stands for them.
+    /// Reconciliation, at the server that is asked: sends as many chosen values as fit, or offers a snapshot that covers them. The values
+    /// go in small parts, so that a lost datagram costs little.
     pub(crate) fn on_catch_up(
         &mut self,
         from: ServerId,

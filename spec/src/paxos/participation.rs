@@ -11,7 +11,7 @@ use crate::types::history::Slot;
 use crate::types::record::Record;
 use crate::types::view::View;
 
-/// Shows that a server takes part. A chosen value may end its epoch, so a handler uses the permit before it learns any.
+/// Shows that a server takes part. A chosen value may end the epoch, so a handler uses the permit before it learns any value.
 pub(crate) struct Permit(());
 
 /// Why a server attempts a view.
@@ -26,7 +26,7 @@ pub(crate) enum Cause {
 }
 
 impl<V: Value, R: Rules> Replica<V, R> {
-    /// Whether it has recovered what it lost, if anything.
+    /// Whether this server may take part: it has recovered or repaired whatever its disk lost.
     pub(crate) fn takes_part(&self) -> bool {
         let (lacks, committed) = (self.durable.lacks, self.durable.history.committed());
         self.rules.takes_part(self.recovering.is_some()) && self.rules.has_repaired(lacks, committed)

@@ -13,7 +13,7 @@ use crate::types::membership::Membership;
 use crate::types::view::View;
 
 /// The value of an update: opaque to the protocol, which needs to copy it, to compare it in
-/// assertions, and to know its weight so that no message grows without bound.
+/// assertions, and to know its size so that no message grows without bound.
 pub trait Value: Clone + Eq + Debug {
     /// About how many bytes the value takes in a message.
     fn size_bytes(&self) -> usize;
@@ -74,7 +74,7 @@ pub enum Command<V> {
     Bundle(Arc<[Update<V>]>),
 }
 
-/// Puts another membership in the place of an epoch's, from the next slot on. Any may follow any other.
+/// Replaces an epoch's membership, from the next slot on. Any membership may follow any other.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Change {
     /// Chosen by the operator at random, as for [`Command::Open`].
@@ -175,9 +175,9 @@ pub enum Outcome {
     Busy,
     /// The membership that was asked for is in force, since this slot.
     Changed(Slot),
-    /// Another change was quicker, and brought the epoch of this name: nothing was done.
+    /// Another change came first, and began the epoch of this name: nothing was done.
     Superseded(Slot),
-    /// Two quorums of the membership that was asked for could miss each other, or there is none: nothing was done.
+    /// The requested membership has no quorums, or quorums that need not intersect: nothing was done.
     NoQuorums,
 }
 

@@ -1,4 +1,4 @@
-//! What a server is told before it starts, and which of it can be wrong.
+//! A server's configuration, and its validation.
 
 use alloc::vec::Vec;
 use core::fmt;
@@ -21,7 +21,7 @@ pub struct Config {
     pub me: ServerId,
     /// How many servers founded the group (`N`).
     pub servers: u8,
-    /// Whether this server is none of them, and takes part once a change of the membership names it.
+    /// Whether this server is no founder, and takes part only once a membership change names it.
     pub joins: bool,
     /// How many promises establish a view.
     pub phase1_quorum: u8,
@@ -39,9 +39,9 @@ pub struct Config {
 
     /// How long a server waits for a sign of a leader before it stands for election.
     pub election_timeout: Span,
-    /// The random part that is added to it.
+    /// The largest random time that is added to `election_timeout`.
     pub election_spread: Span,
-    /// How often the two are doubled, at most, while elections keep failing.
+    /// How often `election_timeout` and `election_spread` are doubled, at most, while elections keep failing.
     pub backoff_doublings_max: u8,
     /// How long a leader waits for answers before it repeats a message.
     pub retry_interval: Span,
@@ -50,15 +50,15 @@ pub struct Config {
 
     /// How many proposals may be outstanding (the rate window of 6.1).
     pub window: usize,
-    /// How many bytes they may hold together; one proposal always fits. Also a small part of what an acceptor votes for
-    /// above its committed slot.
+    /// How many bytes the outstanding proposals may hold together; one proposal always fits. A multiple of this bounds an acceptor's
+    /// votes above its committed slot.
     pub window_bytes: usize,
     /// How many bytes of values one message carries to a server that lacks them; one value always fits.
     pub list_bytes: usize,
     /// How far above its committed slot an acceptor votes. Bounds its memory and its promises.
     pub slots_ahead_max: u64,
-    /// How many bytes of votes one part of a Promise aims at; one vote always fits. The less there are, the fewer are lost
-    /// with a datagram.
+    /// How many bytes of votes one part of a Promise aims at; one vote always fits. The smaller the parts, the fewer votes a lost
+    /// datagram costs.
     pub part_bytes: usize,
     /// How many chosen values a Commit or Promise carries.
     pub catch_up_max: usize,
@@ -143,7 +143,7 @@ impl Config {
         checks.into_iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, error)| Err(error))
     }
 
-    /// Says of one value after the other whether a list still has room for so many bytes.
+    /// A closure that takes the size of each value in turn, and says whether that value still fits into `list_bytes`.
     pub(crate) fn has_room(&self) -> impl FnMut(usize) -> bool + use<> {
         let (most, mut taken) = (self.list_bytes, 0);
         move |bytes| {
@@ -175,7 +175,7 @@ pub enum ConfigError {
     RenewInterval,
     /// A limit is zero, or votes are cut off within the window.
     Limits,
-    /// What only one server knew is lost with its disk.
+    /// A server cannot recover if a single server is a quorum: what it alone knew is lost with its disk.
     QuorumOfOne,
 }
 

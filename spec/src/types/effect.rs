@@ -20,8 +20,8 @@ pub enum When {
     Durable,
     /// At once.
     AtOnce,
-    /// Like `AtOnce`, but not urgent: the caller may keep it for a few milliseconds, to share a datagram with the next message to
-    /// the same server.
+    /// Without waiting for the disk, but not urgent: the caller may keep the message for a few milliseconds, to share a datagram with
+    /// the next message to the same server.
     Soon,
 }
 
@@ -36,8 +36,8 @@ pub enum Timer {
     Retry,
     /// Time to forward waiting requests again (the update timer of *Paxos for System Builders*).
     Forward,
-    /// Time to ask for chosen values that have not come. Armed while it runs, it keeps its time: of what is chosen a server
-    /// hears all the time.
+    /// Time to ask for chosen values that have not come. Arming it while it runs keeps the old deadline, because a server hears of
+    /// chosen slots all the time.
     CatchUp,
 }
 
@@ -97,8 +97,7 @@ pub enum Delivery<V> {
     },
     /// Forget the result that is kept for this session: it was evicted.
     Evict(SessionId),
-    /// Put the snapshot up to this slot, which the caller holds, in the place of the state machine and of the
-    /// results that are kept.
+    /// Replace the state machine and the kept results with the snapshot up to this slot, which the caller holds.
     Restore(Slot),
     /// Answer a client's request that was submitted here.
     Answer {

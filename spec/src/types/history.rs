@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::types::command::{Command, Value};
 use crate::types::view::View;
 
-/// No room is kept for a longer gap. A log whose snapshot is lost may begin at any slot, and that of a restored cluster above 2⁴⁰.
+/// The longest gap that the dense log spans. A log whose snapshot is lost may begin at any slot, and a restored cluster's above 2⁴⁰.
 const DENSE_GAP_MAX: usize = 1 << 20;
 
 /// A position in the replicated log (`updateSeq`, Figure 5.1). The first is 1.
@@ -80,7 +80,7 @@ pub struct History<V> {
     base: Slot,
     /// What the slots above `floor` hold, in order.
     entries: VecDeque<Option<Entry<V>>>,
-    /// The base; where the snapshot up to there is lost, what the base was, or the end of a long gap.
+    /// The slot below the first of `entries`. Usually the base; after a lost snapshot the former base, or else the end of a long gap.
     floor: Slot,
     /// What the slots above `base` and up to `floor` hold: what was learnt again since the snapshot is lost.
     below: BTreeMap<Slot, Entry<V>>,
@@ -185,7 +185,7 @@ impl<V> History<V> {
         self.ahead_bytes
     }
 
-    /// Where a slot stands among the entries; none for one up to the floor.
+    /// A slot's index in `entries`; none for a slot up to the floor.
     fn index(&self, slot: Slot) -> Option<usize> {
         usize::try_from(slot.0.checked_sub(self.floor.0)?).ok()?.checked_sub(1)
     }
@@ -230,8 +230,8 @@ impl<V: Value> History<V> {
         self.advance();
     }
 
-    /// Forgets the votes up to and including `slot`, but not what is known to be chosen; and, if the `snapshot` is lost
-    /// too, that anything is compacted.
+    /// Forgets the votes up to and including `slot`, but keeps the chosen values. If the `snapshot` is lost too, the compacted slots
+    /// no longer count as committed.
     pub(crate) fn lose(&mut self, slot: Slot, snapshot: bool) {
         if snapshot {
             (self.base, self.committed) = (Slot::NONE, Slot::NONE);

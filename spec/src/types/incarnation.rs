@@ -2,11 +2,11 @@
 
 use crate::types::history::Slot;
 
-/// Counts the disks that a server has had: 0 for the first, and higher each time that it recovers. Not its restarts.
+/// Identifies a server's disk: 0 for the first, and higher for each replacement. A restart does not change it.
 pub type Incarnation = u64;
 
-/// Names the recovery of a disk in one epoch. `Tell` and `Told` of [`crate::DiskLoss`] have no field for the
-/// epoch on the wire, so it shares the incarnation's, from the highest bit down. In the founders' epoch the name is the incarnation.
+/// Names the recovery of a disk in one epoch. `Tell` and `Told` of [`crate::DiskLoss`] have no field for the epoch on the wire, so the
+/// epoch shares the incarnation's field, from the highest bit down. In the founders' epoch the name is the incarnation.
 pub fn recovery_id(incarnation: Incarnation, epoch: Slot) -> u64 {
     incarnation ^ epoch.0.reverse_bits()
 }

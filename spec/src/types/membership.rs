@@ -15,9 +15,9 @@ use crate::types::view::{ServerId, ServerSet};
 pub struct Membership {
     /// Who elects, votes and grants.
     pub voters: ServerSet,
-    /// Who is told the same, answers like them and does not count. So a server has caught up before it gets a vote.
+    /// The members that get every message and answer like voters, but do not count. So a server can catch up before it gets a vote.
     pub learners: ServerSet,
-    /// Which disk of a member speaks for it, where that is not its first.
+    /// The incarnation of each member that is not on its first disk.
     pub incarnations: BTreeMap<ServerId, Incarnation>,
     /// How many promises establish a view.
     pub phase1_quorum: u8,
@@ -47,13 +47,13 @@ impl Membership {
         self.voters.union(self.learners)
     }
 
-    /// Whether an operator would take it for the same: they are the same servers with the same quorums.
+    /// Whether both memberships have the same voters, learners and quorums, whatever disks they name.
     pub(crate) fn is_like(&self, other: &Self) -> bool {
         let likeness = |it: &Self| (it.voters, it.learners, it.phase1_quorum, it.phase2_quorum);
         likeness(self) == likeness(other)
     }
 
-    /// Which disk speaks for that server; none if it has no vote.
+    /// The disk that is named for a voter; none if the server has no vote.
     pub fn incarnation(&self, server: ServerId) -> Option<Incarnation> {
         self.voters.contains(server).then(|| self.disk_of(server))
     }
@@ -63,14 +63,14 @@ impl Membership {
         self.incarnations.get(&server).copied().unwrap_or(0)
     }
 
-    /// Whether the quorums can be had, and any of phase 1 meets any of phase 2.
+    /// Whether the voters can form both quorums, and every phase-1 quorum intersects every phase-2 quorum.
     pub fn has_quorums(&self) -> bool {
         let (voters, q1, q2) = (self.voters.len(), self.phase1_quorum, self.phase2_quorum);
         (1..=voters).contains(&q1) && (1..=voters).contains(&q2) && q1 > voters - q2
     }
 }
 
-/// The reign of one membership.
+/// The slots from one membership change to the next, and their members.
 #[derive(Clone, Eq, Hash, Debug, Serialize, Deserialize)]
 #[expect(clippy::derived_hash_with_manual_eq, reason = "`eq` compares every field")]
 pub struct Epoch {
@@ -78,9 +78,9 @@ pub struct Epoch {
     pub name: Slot,
     /// Who counts in it.
     pub membership: Membership,
-    /// How its members are reached, as the change said; the caller knows how the founders are.
+    /// How the members are reached, as the change said. The caller knows how to reach the founders.
     pub contacts: Vec<u8>,
-    /// Who was a member once and is none.
+    /// The former members.
     pub removed: ServerSet,
 }
 
@@ -94,9 +94,9 @@ impl PartialEq for Epoch {
 }
 
 impl Epoch {
-    /// Why this membership should not follow, if those of `ready` are up and lack next to nothing; none if it may.
+    /// Why the membership `next` should not follow this epoch, if the servers in `ready` are up and nearly caught up; none if it may.
     ///
-    /// Recoverability, not safety, so the caller may ask whoever knows who is up, and it is no [rule](crate::Rules).
+    /// This protects recoverability, not safety. So it is no [rule](crate::Rules), and `ready` may come from any source.
     pub fn refuses(&self, next: &Membership, ready: ServerSet) -> Option<Refusal> {
         let (returning, missing) = (next.everybody().intersection(self.removed), next.voters.without(ready));
         if !next.has_quorums() {
@@ -110,7 +110,7 @@ impl Epoch {
         }
     }
 
-    /// The epoch that a change brings which was chosen in this slot.
+    /// The epoch that begins with a change that was chosen in this slot.
     pub(crate) fn next(&self, slot: Slot, change: &Change) -> Self {
         let Change { membership, contacts, .. } = change.clone();
         let left = self.membership.everybody().without(membership.everybody());
@@ -118,12 +118,12 @@ impl Epoch {
     }
 }
 
-/// Why a leader does not propose other members.
+/// Why a leader does not propose a membership change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Refusal {
-    /// Two of their quorums could miss each other, or there is none.
+    /// The new membership has no quorums, or quorums that need not intersect.
     NoQuorums,
-    /// These were removed before. What such a server said then could be taken for what another one says now.
+    /// These servers were removed before. Their old messages could be mistaken for those of a new server with the same id.
     Removed(ServerSet),
     /// These are down or lag, and without them the others make no quorum.
     Missing(ServerSet),

@@ -44,13 +44,13 @@ pub enum Record<V> {
     Noted {
         /// The other server.
         server: ServerId,
-        /// What its messages must carry, or more.
+        /// The lowest incarnation whose messages count from now on.
         incarnation: Incarnation,
     },
     /// The disk before this one is lost: the first record of a server that may not vote.
     Recovering(Incarnation),
-    /// Every other server has told what the lost disk must have held, as far as anybody relied on it; the votes are in
-    /// records before this one.
+    /// The recovery is complete: every other server has reported all that the lost disk held and anybody relied on. The votes are
+    /// in earlier records.
     Recovered {
         /// The highest view that anybody has promised.
         promised: View,

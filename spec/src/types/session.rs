@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize, Serializer};
 use crate::types::command::SessionId;
 use crate::types::history::Slot;
 
-/// So few sessions are found as fast without hints. With a small limit on sessions half of the limit counts, so the model has hints.
+/// Up to this many sessions are found as fast without hints. Half the session limit counts if that is less, so the model uses hints.
 const UNHINTED_MAX: usize = 16;
 
 /// A stored table that has a surplus begins with this session, which no client has. Its sequence number is the surplus.
@@ -24,7 +24,7 @@ const SURPLUS: SessionId = SessionId(Slot::NONE);
 struct Session {
     /// The last applied sequence number; 0 before the first.
     sequence: u64,
-    /// The number of the command in which the session was last of use.
+    /// The number of the command that last used the session.
     used: Slot,
 }
 
@@ -84,7 +84,7 @@ impl Sessions {
         self.surplus_entry().into_iter().chain(self.open.iter().copied())
     }
 
-    /// The last number of the slot that this table stands for, or the first number of the next slot.
+    /// A slot plus the surplus: the slot's last number if this table includes the slot, or its first if the slot is the next to apply.
     #[inline]
     pub(crate) fn number(&self, slot: Slot) -> Slot {
         Slot(slot.0.saturating_add(self.surplus))
@@ -117,7 +117,7 @@ impl Sessions {
         evicted
     }
 
-    /// Removes the session that has been idle longest. Numbers only rise, so one that was used since the sorting comes after all others.
+    /// Removes the session that has been idle longest. Numbers only rise, so a session used since the last sort is newer than all others.
     fn evict(&mut self) -> Option<SessionId> {
         loop {
             if self.by_age.is_empty() {
@@ -144,7 +144,7 @@ impl Sessions {
         }
     }
 
-    /// Where a session stands, or would.
+    /// A session's index in `open`, or else the index at which to insert it.
     #[inline]
     fn place(&self, session: SessionId) -> Result<usize, usize> {
         match self.hints.get(self.bucket(session)).map(|&at| usize::from(at)) {

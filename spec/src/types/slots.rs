@@ -21,7 +21,7 @@ impl Slots {
         self.above < slot && slot <= self.up_to
     }
 
-    /// What is left of them without others: nothing, some before, some behind, or both.
+    /// This range without `other`: up to two ranges, one before `other` and one after it.
     pub(crate) fn without(self, other: Self) -> impl Iterator<Item = Self> {
         let before = Self { up_to: self.up_to.min(other.above), ..self };
         let behind = Self { above: self.above.max(other.up_to), ..self };

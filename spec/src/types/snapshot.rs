@@ -31,7 +31,7 @@ impl Snapshot {
     }
 }
 
-/// A snapshot for people, who need not read that its epoch is the founders'.
+/// A snapshot in human-readable formats, which leave out the founders' epoch.
 #[derive(Serialize, Deserialize)]
 #[serde(rename = "Snapshot")]
 struct Named {
@@ -41,8 +41,8 @@ struct Named {
     epoch: Option<Box<Epoch>>,
 }
 
-/// In bytes, a snapshot of the founders' epoch is its slot and its sessions, as it was before there were epochs. Where another
-/// one has its slot there is one that no snapshot has, and the epoch before it.
+/// In bytes, a snapshot of the founders' epoch is its slot and its sessions, as in the format without epochs. Any other snapshot
+/// begins with this impossible slot and its epoch.
 const EPOCH_FOLLOWS: Slot = Slot::LAST;
 
 impl Serialize for Snapshot {

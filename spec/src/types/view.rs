@@ -110,7 +110,7 @@ impl fmt::Debug for ServerSet {
 }
 
 /// A view: one leader's term of office (`ViewSeq`, 5.3). Ordered by epoch first, then by number and by leader, so
-/// no two servers ever share one. Printed `number.leader`, and behind the epoch's name and a stroke unless that is 0.
+/// no two servers ever share one. Printed as `number.leader` in epoch 0, and otherwise as `epoch/number.leader`.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct View {
     /// The name of the [epoch](crate::Epoch) whose members elect the leader, vote and grant.
@@ -147,11 +147,11 @@ impl fmt::Display for View {
     }
 }
 
-/// In bytes, a view of the founders is its number and its leader, as it was before there were epochs. In others the leader's
-/// highest bit says that the epoch follows.
+/// In bytes, a view of the founders' epoch is its number and its leader, as in the format without epochs. In any other view, this
+/// bit of the leader says that the epoch follows.
 const EPOCH_FOLLOWS: u8 = 0x80;
 
-/// A view for people, who need not read that it is the founders'.
+/// A view in human-readable formats, which leave out the founders' epoch.
 #[derive(Serialize, Deserialize)]
 #[serde(rename = "View")]
 struct Named {

@@ -8,12 +8,12 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::types::command::{Command, RequestId};
 
-/// So few requests need no table. A small limit on requests lowers both numbers, so the model has tables and collisions.
+/// Up to this many requests need no table. A small limit on requests lowers this and `BUCKETS`, so the model has tables and collisions.
 const UNHASHED_MAX: usize = 16;
 const BUCKETS: usize = 2048;
 
-/// A map in the order of the ids. Every update is looked up three times, so a busy server hashes them by session. What collides goes
-/// to a tree, so ids that a client has chosen badly cost no more than that.
+/// A map of requests, iterated in the order of their ids. Every update is looked up three times, so a busy server hashes them by
+/// session. Collisions go to a tree, so badly chosen ids cost no more than a look-up in the tree.
 #[derive(Clone)]
 pub(crate) struct Waiting<V> {
     table: Vec<Option<(RequestId, Command<V>)>>,
