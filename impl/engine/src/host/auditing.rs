@@ -1,4 +1,4 @@
-//! A group's part in the [audit](spec::internal::audit). The executor passes the entries, and the host proposes this server's.
+//! A group's part in the [audit](spec::internal::audit). The executor counts the log's entries, and the host proposes this server's.
 
 use spec::LocalTime;
 use spec::internal::audit::{Need, Outvoted, Reporter};

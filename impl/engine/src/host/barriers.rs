@@ -1,5 +1,5 @@
-//! A barrier finds a slot after all that were chosen when it began. It opens a session, which changes no machine and which every
-//! release understands.
+//! A barrier finds a slot above every slot that was chosen when the barrier began. It does so by opening a session, which changes no
+//! state machine and which every release understands.
 
 use spec::{Command, LocalTime, Outcome, Slot, Span};
 
@@ -45,7 +45,7 @@ impl Barriers {
         self.0.drain(..).map(|it| it.purpose)
     }
 
-    /// Returns a barrier's purpose and slot, if it has got one.
+    /// Handles the outcome of a barrier's request. Returns the barrier's purpose and slot if it got a slot, and otherwise retries later.
     pub(super) fn on_outcome(
         &mut self,
         nonce: u64,

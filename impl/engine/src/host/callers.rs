@@ -12,7 +12,7 @@ pub type Done<T> = oneshot::Sender<Result<T, NodeError>>;
 /// An applied update's number and result.
 pub type Applied = (Slot, Vec<u8>);
 
-/// In the order of their updates.
+/// The callers that wait for one value, in the order of their updates.
 #[derive(Debug)]
 pub(crate) struct Callers(pub(super) Vec<Done<Applied>>);
 

@@ -12,7 +12,7 @@ const KEPT_FOR: Span = millis(5_000);
 /// Maximum pending reads. The oldest is evicted, and its client retries.
 const WAITING_MAX: usize = 4096;
 
-/// Each with the time of its arrival.
+/// The waiting reads, each with its origin, its query and the time of its arrival.
 pub(crate) type FollowerReads = Reads<(ReplyTo, Payload, LocalTime)>;
 
 /// Registers a read. Returns the number for the request to the leader.

@@ -1,6 +1,6 @@
 //! A query that the server answers itself, so that an operator's commands work while no state machine does. As a linearizable read,
-//! it gives a position at or after all that were acknowledged. A peer gets the number, for its state machine. A client gets the slot, which it
-//! compares with that of the [members](crate::wire::members::Members).
+//! it gives a position at or after every acknowledged update. A peer gets the position as a number, for its state machine. A client
+//! gets it as a slot, which it compares with that of the [members](crate::wire::members::Members).
 
 use serde::{Deserialize, Serialize};
 
@@ -16,7 +16,7 @@ pub struct IndexAnswer {
     pub groups: Vec<u16>,
 }
 
-/// Tells an answer from whatever a state machine makes of the query.
+/// The prefix that tells the server's answer from whatever a state machine makes of the query.
 const ANSWER: &[u8] = b"\xffleasehold groups\x00";
 
 impl IndexAnswer {
@@ -26,7 +26,7 @@ impl IndexAnswer {
         answer
     }
 
-    /// None if the server has said nothing.
+    /// Decodes an answer; none if the server has added nothing to the slot.
     #[must_use]
     pub fn decode(answer: &[u8]) -> Option<Self> {
         postcard::from_bytes(answer.strip_prefix(ANSWER)?).ok()

@@ -11,8 +11,8 @@ const MARKER: &[u8; 24] = b"\xffleasehold hash\x00\x9b\x1e\xc4\x57\xd2\x68\xa3\x
 const AUDIT: &[u8; 24] = b"\xffleasehold audit\x4e\xb7\x21\xd9\x6c\x83\xfa\x15";
 
 /// The switch is a marker with one of these versions, so a server of an earlier release never gives it to a program's state machine.
-/// The store has behaviour that begins with the switch, and is given its own. A wrapper that has begun to forward the
-/// store's extension gets that one later.
+/// The store has behaviour that begins with the switch, so it has a switch of its own, which it is given. A wrapper that has begun to
+/// forward the store's extension gets the store's switch later.
 pub(super) const OF_PROGRAM: u32 = 0xFF57_1700;
 pub(super) const OF_STORE: u32 = 0xFF57_1701;
 

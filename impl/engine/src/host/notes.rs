@@ -20,7 +20,7 @@ struct Chunk {
     bytes: Vec<u8>,
 }
 
-/// Costs two bytes a slot, beside the notes themselves.
+/// The notes of all slots in the log. They cost two bytes per slot, beside the notes themselves.
 #[derive(Debug, Default)]
 pub(super) struct Notes {
     chunks: VecDeque<Chunk>,

@@ -18,7 +18,7 @@ impl<'a> NumberedLog<'a> {
         self.numbering.number(self.history.base())
     }
 
-    /// The update with this number, after the value in which it was proposed.
+    /// The proposal that contains the update with this number, and that update's bytes.
     pub(super) fn update(self, number: Slot) -> Option<(&'a Update<Payload>, &'a [u8])> {
         let (proposed, place) = self.numbering.update(self.history, number)?;
         Some((proposed, bundle::update_at(&proposed.value.0, place.try_into().ok()?)?))

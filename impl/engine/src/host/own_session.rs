@@ -1,4 +1,4 @@
-//! The session in which a server proposes its [markers](super::markers). The updates that wait may have taken all other sessions.
+//! The session in which a server proposes its [markers](super::markers), because waiting updates may have taken all other sessions.
 
 use spec::{Command, LocalTime, Outcome, RequestId};
 use tokio::sync::oneshot::{self, error::TryRecvError};
@@ -7,7 +7,7 @@ use super::local_proposals::LocalProposals;
 use super::{Applied, NodeError};
 use crate::handlers::payload::Payload;
 
-/// Has at most one marker in flight.
+/// A session with at most one marker in flight.
 pub(super) struct OwnSession {
     proposals: LocalProposals,
     result: Option<oneshot::Receiver<Result<Applied, NodeError>>>,
@@ -23,7 +23,7 @@ impl OwnSession {
         self.result.is_none()
     }
 
-    /// Call it only while the session is idle.
+    /// Proposes a marker. Call this only while the session is idle.
     pub(super) fn propose(&mut self, marker: Payload) {
         let (done, result) = oneshot::channel();
         self.proposals.push(marker, done);

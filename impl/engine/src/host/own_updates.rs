@@ -16,7 +16,7 @@ const TIME_UPDATE_LONG: usize = 32 * 1024;
 pub(super) struct OwnUpdates {
     /// When `pass_time` is next due.
     time_at: Option<LocalTime>,
-    /// At most one update is in flight.
+    /// The result of the update in flight. There is at most one.
     result: Option<oneshot::Receiver<Result<Applied, NodeError>>>,
 }
 

@@ -13,7 +13,7 @@ type HashSlots = (u64, u64);
 
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub(super) struct Provenance {
-    /// Only for a machine on its own disk.
+    /// The snapshot's last update; only for a machine that keeps its state on its own disk.
     pub(super) last_update: Option<Slot>,
     /// The version of the log's [switch](super::switch), or 0.
     pub(super) switch: u32,
@@ -48,7 +48,7 @@ impl Provenance {
     }
 }
 
-/// No update of a snapshot has a later number.
+/// An upper bound on the numbers of a snapshot's updates.
 pub(crate) fn last_update(head: &Content) -> Slot {
     Provenance::of(head).last_update.unwrap_or(head.number())
 }

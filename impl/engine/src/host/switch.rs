@@ -10,7 +10,7 @@ use crate::storage::snapshot::Content;
 pub(crate) struct Switch {
     /// The version that this group's state machine needs.
     version: u32,
-    /// As far as the handlers have delivered the log. The state machine may lag.
+    /// The stage of the log as far as the handlers have delivered it. The state machine may lag.
     pub(crate) stage: Stage,
     /// Whether this server's updates wait for the switch.
     pub(super) holds_updates: bool,

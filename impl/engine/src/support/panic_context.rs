@@ -15,7 +15,7 @@ impl<F: Fn() -> W, W: fmt::Debug> PanicContext<F, W> {
         Self("invariant violated while handling", what)
     }
 
-    /// The same for a call of the program's own code.
+    /// The context for a call of the program's state machine. `what` is called in a panic only.
     pub(crate) fn of_machine(what: F) -> Self {
         Self("the state machine panicked on this slot and update", what)
     }

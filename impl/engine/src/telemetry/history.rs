@@ -22,7 +22,7 @@ pub struct Work {
     pub updates_per_second: f64,
     /// 99th percentile latency of client updates, in seconds; none if there were none.
     pub update_s: Option<f64>,
-    /// Like `update_s`, for syncs.
+    /// 99th percentile latency of syncs, in seconds; none if there were none.
     pub sync_s: Option<f64>,
 }
 

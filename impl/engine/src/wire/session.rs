@@ -54,7 +54,7 @@ pub enum Operation {
     Propose(Payload),
     /// Answer a query.
     Read(Payload),
-    /// Like `Read`, but served from the target server's state.
+    /// Answer a query linearizably, from the target server's state.
     ReadHere(Payload),
     /// Answer a query from the target server's state, however stale.
     ReadStale(Payload),

@@ -17,7 +17,7 @@ pub enum Admission {
     Pass,
     /// The layer answers this stale read, now or later.
     Divert,
-    /// Its client does not know of the layer.
+    /// The request is refused, because its client does not know of the layer.
     Refuse,
 }
 

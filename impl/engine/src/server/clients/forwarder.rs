@@ -25,7 +25,7 @@ const WAITING_MAX: usize = 10_000;
 pub(crate) struct Forwarder {
     /// The servers to ask.
     servers: Vec<SocketAddr>,
-    /// The one to ask first.
+    /// The server to ask first.
     leader: Option<SocketAddr>,
     rng: Rng,
     lanes: Vec<Lane>,
@@ -114,7 +114,7 @@ impl Forwarder {
         }
     }
 
-    /// Takes over an update that may have been sent. It keeps its place in its session, so it is applied once.
+    /// Takes over an update that may have been sent. It keeps its session and sequence number, so it is applied at most once.
     pub(crate) fn adopt(&mut self, place: (SessionId, u64), update: Payload, callers: Callers) {
         self.adopted.push((place, LocalRequest(Operation::Propose(update), Responder::Update(callers))));
     }

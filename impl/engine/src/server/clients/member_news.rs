@@ -14,14 +14,14 @@ use crate::support::clock::millis;
 pub const MEMBERS_POLL_EVERY: Span = millis(5_000);
 /// The request number for the first group's members. Clients take an answer with it at any time.
 pub const MEMBERS_REQUEST: u64 = u64::MAX;
-/// Further clients are left to their polls.
+/// The most clients that are told of one change. Further clients learn of it by their polls.
 const TOLD_MAX: usize = 4096;
 
 #[derive(Debug, Default)]
 pub(crate) struct MemberNews {
     /// The first group's epoch, and how many servers have an address. A host name is resolved some time after its change.
     known: (Slot, usize),
-    /// From then on, a client that has not polled since the change does so with its next operation.
+    /// When the telling ends. From then on, a client that has not polled since the change polls with its next operation.
     until: Option<LocalTime>,
     told: BTreeSet<SocketAddr>,
 }

@@ -35,7 +35,7 @@ impl Directory {
         self.note_committed(group, epoch.name, committed);
     }
 
-    /// Like [`Self::learn`], for an epoch that is known to be settled.
+    /// Takes an epoch that is known to be settled, unless a later one is known.
     pub(crate) fn learn_settled(&mut self, group: u16, epoch: &Epoch) {
         self.learn(group, epoch, epoch.name.next());
     }

@@ -13,16 +13,16 @@ use crate::server::peers::endpoint::Endpoint;
 use crate::support::clock::millis;
 use crate::wire::peer_message::SyncTimes;
 
-/// A peer's word counts until it has missed two heartbeats.
+/// A peer's report counts until the peer has missed two heartbeats.
 pub(crate) const HEARD_WITHIN: Span = millis(600);
 /// News that a peer repeats with each heartbeat is believed for so long, which allows for some loss.
 pub(crate) const BELIEVED_FOR: Span = millis(1_000);
 /// How long calls may wait for a leader's state machine, or proposals for its slow links: half the fault budget.
 pub const HUNG_AFTER: Span = millis(1_000);
-/// Is added to each round trip, which is measured without the time that either process waits for a processor.
+/// Added to each round trip, which is measured without the time that either process waits for a processor.
 pub(crate) const SCHEDULING: Span = millis(10);
 
-/// What concerns all groups.
+/// The delays of disks, which affect all groups.
 #[derive(Debug, Default)]
 pub(crate) struct DiskDelays {
     /// The sync times that each peer has last reported, and when.
@@ -32,7 +32,7 @@ pub(crate) struct DiskDelays {
 }
 
 impl DiskDelays {
-    /// The sync times that a peer has reported, while its word counts.
+    /// The sync times that a peer has reported, unless the report is older than `HEARD_WITHIN`.
     pub(crate) fn reported(&self, peer: ServerId, now: LocalTime) -> Option<SyncTimes> {
         self.slow_syncs.get(&peer).filter(|(_, at)| *at >= now - HEARD_WITHIN).map(|&(times, _)| times)
     }
@@ -65,7 +65,7 @@ impl InTransit {
             .take()
             .filter(|(candidate, _)| *candidate == to)
             .map_or_else(Vec::new, |(_, parts)| parts);
-        // The latest may still wait for the disk. A short part overtakes it.
+        // Keep the latest part: it may still wait for the disk, and a short part can overtake it.
         let latest = parts.pop().filter(|&it| it != key);
         parts.retain(|&it| it != key && endpoint.holds(to)(it));
         parts.extend(latest.into_iter().chain([key]));
@@ -78,8 +78,8 @@ impl InTransit {
         parts.iter().filter_map(|&part| endpoint.silent_for(*to, part)).min()
     }
 
-    /// The voters at which a leader's oldest proposal is arriving. Later copies do not count, or a voter that refuses each would hide
-    /// a stall. So this is also called before each repetition.
+    /// The voters at which the first copy of a leader's oldest proposal is arriving. Later copies do not count, or a voter that refuses
+    /// each copy would hide a stall. So this is also called before each repetition.
     pub(crate) fn proposal_arrives_at(
         &mut self,
         group: u16,

@@ -77,7 +77,7 @@ pub(crate) fn share_back_off(core: &mut Core<impl Clock, impl Storage, impl Netw
     }
 }
 
-/// Hands over each group whose state machine keeps its clients waiting, if another's would not.
+/// Hands over each group whose state machine keeps its clients waiting, if another voter's machine would not.
 pub(crate) fn leave_hung_machines(
     core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
 ) {

@@ -1,13 +1,13 @@
 //! Keeps the rounds that confirm reads from flooding a member that the nearest quorum does not need.
 //!
-//! Those rounds follow each other as fast as that quorum answers, and their requests leave whatever the path's window is. So a member
-//! that has fallen far behind gets only the periodic renewals. Its answer to a renewal is recent again as soon as the leader has to wait
-//! for it.
+//! Those rounds follow each other as fast as that quorum answers, and their requests bypass the path's congestion window. So a member
+//! whose grants have fallen far behind gets only the periodic renewals. If the leader has to wait for that member, the rounds stop, and
+//! the member's next grant of a renewal is recent enough again.
 
 use litemap::LiteMap;
 use spec::{ServerId, View};
 
-/// The most rounds by which a member's latest grant may be older than a request that it gets for reads.
+/// A member gets a read round's request only if its latest grant is at most this many rounds older.
 const BEHIND_MAX: u64 = 64;
 
 /// The latest view and round that each peer has granted.

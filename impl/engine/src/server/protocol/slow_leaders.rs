@@ -9,7 +9,7 @@ use crate::support::clock::millis;
 
 /// The first back-off. Each return to a server that is still slow costs its clients a pause of over a second.
 const BACKOFF_MIN: Span = millis(15_000);
-/// The longest. After so long without a back-off, the next one is the first again.
+/// The longest back-off. After this long without a back-off, the next one is `BACKOFF_MIN` again.
 const BACKOFF_MAX: Span = millis(960_000);
 
 #[derive(Debug, Default)]
@@ -21,7 +21,7 @@ pub(crate) struct SlowLeaders {
 }
 
 impl SlowLeaders {
-    /// This server hands over a group. Further groups within the back-off do not double it.
+    /// Begins a back-off as this server hands over a group. Further hand-overs within the back-off do not double it.
     pub(crate) fn on_handover(&mut self, now: LocalTime) {
         let length = match self.own {
             Some((end, length)) if now < end => length,

@@ -333,7 +333,7 @@ impl Progress {
         }
     }
 
-    /// Like `release`, when memory is short: the values that compactions have kept go too.
+    /// Like `release`, but also drops the values that compactions have kept. For when memory is short.
     pub(crate) fn release_all(&mut self) {
         self.compacted.clear();
         self.release();

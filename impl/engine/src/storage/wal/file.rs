@@ -40,7 +40,7 @@ impl DataFile {
         Ok(Self { path, file })
     }
 
-    /// Like [`Self::fill`], in the given way. Stops early if `goes_on` returns false.
+    /// Zero-fills `from..to` without syncing, in the way that `zeros` says. Stops early if `goes_on` returns false.
     pub(super) fn fill_with(
         &self,
         zeros: Zeros,

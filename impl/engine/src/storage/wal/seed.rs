@@ -24,7 +24,7 @@ pub struct Seed {
 }
 
 impl Seed {
-    /// Like [`Log::create`]. The log comes last, after `prepare` too, so that no server starts from a part of the states.
+    /// Writes the groups' states, calls `prepare`, and creates the log last, so that no server starts from a part of the states.
     ///
     /// # Errors
     /// As [`Log::create`], and if a state cannot be written.

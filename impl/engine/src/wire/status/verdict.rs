@@ -103,7 +103,7 @@ impl Verdict {
         Self::of_members(asked, latest.unwrap_or(&Membership::of(ServerSet::EMPTY)), answers.iter().copied())
     }
 
-    /// Like [`Self::of`], for a group whose members are known.
+    /// The verdict on a group whose members are known, after querying `asked` servers and receiving `answers`.
     pub(crate) fn of_members<'a>(
         asked: usize,
         &Membership { voters, phase1_quorum, phase2_quorum, .. }: &Membership,
