@@ -7,7 +7,7 @@ use crate::platform;
 const MIB: u64 = 1 << 20;
 /// What a server needs whatever its store holds: the program, its buffers, and the log of a small store.
 const RESERVED: u64 = 256 * MIB;
-/// The same in address space, of which the allocator sets 64 MiB aside for each thread.
+/// The address space that a server needs whatever its store holds. The allocator sets 64 MiB aside for each thread.
 const RESERVED_ADDRESS_SPACE: u64 = 640 * MIB;
 /// Memory for each byte of quota. Beside the store there may be old values that a snapshot still writes, a log of about the store's
 /// size, and a second store that is loaded from another server's snapshot.

@@ -40,7 +40,7 @@ pub enum SecurityError {
     /// A peer has no key, or too many.
     #[error("{0} has no public key, or more than two; two are allowed for key rotation")]
     KeyCount(String),
-    /// The same key twice.
+    /// Two public keys have the same prefix.
     #[error("{0} and {1} have public keys with the same prefix; each needs its own key")]
     SharedKey(String, String),
     /// The private key is not the one that the others expect.

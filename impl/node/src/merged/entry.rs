@@ -32,9 +32,9 @@ pub(super) enum Entry {
     Part { upload: UploadId, offset: u64, bytes: Payload, is_last: bool },
     /// Changes no group's state, and has the result of bytes that are no entry: release 0.1.3 takes it for that.
     Note(Note),
-    /// Likewise, from 0.1.7.
+    /// A note, from 0.1.7. Changes no group's state, and has the result of bytes that are no entry.
     InheritedNote(Note, u64),
-    /// Likewise. An executor lacks a state, and no checkpoint will do.
+    /// An executor lacks a state, and no checkpoint will do. Changes no group's state, and has the result of bytes that are no entry.
     CheckpointWanted,
     /// An entry of the executors' audit, in the first group and after its switch. It takes the group's next turn.
     Audit(audit::Entry),
@@ -118,7 +118,7 @@ pub(super) enum Question {
         query: Payload,
     },
     Execution,
-    /// Like `Read`. An answer may depend on the time, and the nonce keeps it from going to a later read.
+    /// A `Read` with a nonce. An answer may depend on the time, and the nonce keeps it from going to a later read.
     ReadOnce {
         round: u64,
         query: Payload,

@@ -1,7 +1,7 @@
 //! The updates and reads of the program that embeds an executor.
 //!
-//! Like any client it has one batch in flight, and sends the next once that is executed. So its updates keep their order, whichever
-//! groups order them, and executors need none of the paper's backlogs for each client.
+//! The program has one batch in flight, like any client, and sends the next once that is executed. So its updates keep their order,
+//! whichever groups order them, and executors need none of the paper's backlogs for each client.
 
 use std::collections::VecDeque;
 

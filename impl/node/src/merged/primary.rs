@@ -21,7 +21,7 @@ const RENEW_AFTER: Span = millis(1_000);
 const TAKE_OVER_AFTER: Span = millis(2_500);
 /// The least time after which a call of the machine counts as hung.
 const HUNG_AFTER: Span = millis(2_000);
-/// The same for `snapshot`. The next primary takes one too, so to give up early would block all executors at once.
+/// The least time after which `snapshot` counts as hung. The next primary takes one too, so giving up early would block all executors.
 const SNAPSHOT_HUNG_AFTER: Span = millis(16_000);
 const TIME_INTERVAL: Span = millis(250);
 /// After a `pass_time` update of this size, the next call follows at once.

@@ -132,7 +132,7 @@ impl Request {
         Some(self.take_result()?.and_then(|(_, reply)| decode(&reply).ok_or(NodeError::OutcomeUnknown)))
     }
 
-    /// Likewise, undecoded and with an entry's slot.
+    /// The undecoded reply, with an entry's slot, if the request has ended. The request is idle from then on.
     pub(super) fn take_result(&mut self) -> Option<Result<Applied, NodeError>> {
         let received = match self {
             Self::Idle => return None,

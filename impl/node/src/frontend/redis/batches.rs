@@ -40,7 +40,7 @@ type Answer = Result<Reply, Error>;
 #[derive(Debug)]
 pub(super) struct Batches {
     store: Router<Handle>,
-    /// The same store, for requests that must not wait for a lock.
+    /// A router to the store for requests that must not wait for a lock.
     impatient: Router<Impatient>,
     /// Only those that are in use.
     lanes: Mutex<BTreeMap<Route, Lane>>,

@@ -63,7 +63,7 @@ impl Share<'_> {
         holders.iter_mut().find(|holder| fits && self.is(holder)).map(|own| own.bytes += bytes).is_some()
     }
 
-    /// The same, at the cost of the connections that have waited for longer than this one.
+    /// Like `try_read_ahead`, but first makes room by evicting connections that have waited for longer than this one.
     pub(super) fn force_read_ahead(&self, bytes: usize) -> bool {
         self.evict_slower(&mut self.budget.holders(), self.budget.read_ahead_bytes().saturating_sub(bytes));
         self.try_read_ahead(bytes)

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// Timeout for the store's response, beyond `Groups::extra_wait`. Most clients have a longer one, so they get to see the error.
 pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
-/// The same for KEYS and DBSIZE, which read all groups, and perhaps every key.
+/// Timeout for the store's response to KEYS and DBSIZE, which read all groups, and perhaps every key.
 pub(super) const SURVEY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Timeout for authenticating, and for completing a partly sent command.
 pub(super) const COMMAND_TIMEOUT: Duration = Duration::from_secs(10);
