@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use postcard::ser_flavors::Flavor;
 use serde::Serialize;
 
-/// The same bytes as [`postcard::to_extend`] gives, which calls `memcpy` for each number.
+/// Appends postcard's encoding of `value`. [`postcard::to_extend`] gives the same bytes, but calls `memcpy` for each number.
 ///
 /// # Panics
 /// If the value is not plain data.

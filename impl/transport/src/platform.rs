@@ -23,7 +23,8 @@ pub fn boot_time() -> Duration {
     rustix::time::clock_gettime(BOOT_CLOCK).try_into().unwrap_or_default()
 }
 
-/// The same on macOS, by clock_gettime(3). `CLOCK_MONOTONIC` follows corrections of the wall clock, and `Instant` stops in sleep.
+/// The time on a monotonic clock that runs while the machine sleeps, by macOS's clock_gettime(3). `CLOCK_MONOTONIC` follows
+/// corrections of the wall clock, and `Instant` stops in sleep.
 #[cfg(target_os = "macos")]
 #[must_use]
 pub fn boot_time() -> Duration {

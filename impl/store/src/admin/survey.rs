@@ -41,7 +41,7 @@ impl Directory {
         Ok(Self { next, groups, closed: closed.into_iter().collect() })
     }
 
-    /// The same, but by the leader's word if its state machine hangs or is in doubt. That does not say which groups are closed.
+    /// Reads the directory, or takes the leader's word if its state machine hangs or is in doubt. The leader names no closed groups.
     pub(super) async fn read_groups(client: &Client) -> Result<Self, Error> {
         let first = client.in_group(DIRECTORY);
         if let Some(answer) = IndexAnswer::decode(&read_index(&first).await?.1).filter(|it| it.is_stuck) {

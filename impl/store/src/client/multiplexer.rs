@@ -63,7 +63,7 @@ pub(super) enum Ordered {
 pub(super) enum Target {
     /// The last server used.
     Any,
-    /// Likewise, for a router's request. It is withdrawn if its group is silent, and turns out not to have its keys.
+    /// The last server used, for a router's request. The request is withdrawn if its group is silent and turns out not to have its keys.
     Owner,
     Server(Address),
     /// The next server in rotation.

@@ -58,7 +58,7 @@ pub struct Heard<T> {
     pub send_error: Option<String>,
 }
 
-/// Like `poll_group`, with the paths of those that tell them.
+/// Like `poll_group`, but also returns the network paths that the servers report.
 ///
 /// # Errors
 /// If the socket cannot be created, or fails.

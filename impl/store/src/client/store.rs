@@ -231,7 +231,7 @@ impl StoreClient {
         Pending::begin(async move { router.move_partitions(&partitions, way).await })
     }
 
-    /// Like [`Self::move_partitions`]. Returns in how many pages the keys were read.
+    /// Moves partitions between groups online. Returns in how many pages the keys were read; none if the move was blocked.
     pub(crate) async fn move_in_pages(
         &self,
         partitions: &[Partition],

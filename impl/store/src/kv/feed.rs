@@ -32,7 +32,7 @@ pub(crate) enum Query<'a> {
     Page { prefix: &'a [u8], after: Option<&'a [u8]> },
     /// Asks for the keys with which the next pages would end now.
     Bounds { prefix: &'a [u8], after: Option<&'a [u8]> },
-    /// Like `Page`, up to one of those keys.
+    /// Asks for the next records with a prefix, up to a key that `Bounds` has returned.
     Range { prefix: &'a [u8], after: Option<&'a [u8]>, last: Option<&'a [u8]> },
 }
 

@@ -52,7 +52,7 @@ impl Leaves {
         &self.0[branch].1[at].1
     }
 
-    /// The same, copied first if a clone shares it.
+    /// The leaf where a key belongs, copied first if a clone shares it.
     pub(super) fn of_mut(&mut self, key: &[u8]) -> &mut Leaf {
         let (branch, at) = self.place(key);
         let leaves = Arc::make_mut(&mut Arc::make_mut(&mut self.0)[branch].1);

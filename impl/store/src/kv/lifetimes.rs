@@ -130,7 +130,7 @@ impl Lifetimes {
         self.left_after(end, 0)
     }
 
-    /// The same after so many nanoseconds that the store's clock has not counted.
+    /// The remaining lifetime in milliseconds, after `uncounted` nanoseconds that the store's clock has not counted.
     pub(super) fn left_after(&self, end: End, uncounted: u64) -> u64 {
         self.left_nanos(end).saturating_sub(uncounted).div_ceil(NANOS_PER_MILLI)
     }

@@ -207,7 +207,7 @@ impl Store {
     }
 }
 
-/// Like [`Store::page`], of an earlier state.
+/// A page of keys with a prefix, read from a view of an earlier state.
 fn page_of_view(view: &View, prefix: &[u8], after: Option<&[u8]>, values: bool) -> Reply {
     let clock = Lifetimes::new(view.clock.0, view.clock.1);
     let lives_ms = |record: &Record| record.end().map(|end| clock.left(end).max((!view.is_strict).into()));

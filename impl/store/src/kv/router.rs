@@ -79,7 +79,7 @@ impl<G> Router<G> {
         Self { groups, directory: Arc::new(RwLock::new(directory)), dialect: Dialect::Native, confined: None }
     }
 
-    /// The same router, for transactions that are meant in this dialect.
+    /// This router, set to interpret transactions in `dialect`.
     #[must_use]
     pub fn in_dialect(self, dialect: Dialect) -> Self {
         Self { dialect, ..self }
@@ -90,7 +90,7 @@ impl<G> Router<G> {
         Router { groups, directory: Arc::clone(&self.directory), dialect: self.dialect, confined: None }
     }
 
-    /// The same router, for keys in these groups only. A request whose keys turn out to be elsewhere gets [`MOVED`]. A question does
+    /// This router, confined to keys in `groups`. A request whose keys turn out to be elsewhere gets [`MOVED`]. A question does
     /// not wait for an overdue key, since it may join those of several callers.
     #[must_use]
     pub fn confined_to(self, groups: BTreeSet<GroupId>) -> Self {

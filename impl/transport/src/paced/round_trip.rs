@@ -21,7 +21,7 @@ pub(super) struct RoundTrip {
     variation: Duration,
     /// The latest samples, newest first.
     recent: Option<[Duration; RECENT]>,
-    /// The same for datagrams that met no queue of this sender's making.
+    /// The latest samples of datagrams that met no queue of this sender's making, newest first.
     unloaded: [Duration; RECENT],
     /// When a sample was last far above the recent ones.
     jumped_at: Duration,

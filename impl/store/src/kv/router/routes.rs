@@ -35,7 +35,7 @@ impl<G> Router<G> {
         }
     }
 
-    /// The same for a query.
+    /// Whether a query was sent to a group for keys that are no longer routed there.
     pub(crate) fn is_query_misrouted(&self, group: GroupId, query: &[u8]) -> bool {
         let is_elsewhere = |step: &Step| self.group_of(&step.key) != group;
         match (postcard::from_bytes(query), Inquiry::decode(query)) {

@@ -50,7 +50,7 @@ impl<G: Groups> Router<G> {
         Ok(missing.is_empty().then_some(versions))
     }
 
-    /// Like [`Self::scan`], with the expired keys at which groups have ended their pages.
+    /// Like [`Self::scan`], but the page keeps the expired keys at which groups have ended their pages.
     async fn scan_once(&self, scan: &Scan) -> Result<Page, Error> {
         let mut waited = Duration::ZERO;
         let question = || {

@@ -100,7 +100,7 @@ impl History {
         self.salvage_from([0; 3], lengths, are_complete)
     }
 
-    /// Likewise, if they begin with snapshots at these slots.
+    /// What is salvaged from logs of these lengths that begin with snapshots at these slots.
     fn salvage_from(&self, snapshots: [usize; 3], lengths: [usize; 3], are_complete: bool) -> String {
         let replay = |group: GroupId| {
             let (mut replay, length) = (Replay::new(group, 1), lengths[usize::from(group)]);
