@@ -71,7 +71,7 @@ const fn replaced(variant: &'static str, operator: &'static str, scope: &'static
     Replacement { variant, operator: Some(operator), scope, long: false }
 }
 
-/// Like `replaced`, for long checks that are run by hand.
+/// A replacement whose check is long, and is run by hand.
 const fn at_length(variant: &'static str, operator: &'static str, scope: &'static str) -> Replacement {
     Replacement { long: true, ..replaced(variant, operator, scope) }
 }

@@ -159,7 +159,7 @@ impl Ask {
         Ok(Answer { holds: run.is_none(), run })
     }
 
-    /// The same search, which also keeps the messages that can have no effect any more.
+    /// A copy of this search that also keeps the messages that can have no effect any more.
     fn keeping_messages(&self) -> Self {
         Self { scope: Scope { every_message: true, ..self.scope.clone() }, ..self.clone() }
     }

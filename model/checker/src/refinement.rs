@@ -221,7 +221,7 @@ impl Machine {
         )
     }
 
-    /// Like `global`, given only what a step may read.
+    /// Why the machine rejects a step, if it does, given only what a step may read of the other servers.
     pub(crate) fn among_others(&self, around: &Surroundings<'_>, asks: &[Act]) -> Option<Refused> {
         asks.iter().find_map(|act| self.with_others(around, act).err())
     }

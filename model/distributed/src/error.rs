@@ -40,7 +40,7 @@ impl Error {
         Self::new(ErrorKind::Interrupted, format!("interrupted {when}"))
     }
 
-    /// The same error, as another process learns of it.
+    /// This error as another process reports it, having learnt it from `process`.
     pub(crate) fn told_by(self, process: &str) -> Self {
         match self.kind {
             // It names the process that is meant already.

@@ -63,7 +63,7 @@ impl Place {
         self.put(&json!(saved), &saved.file_name(), first, &|file| saved.write(file))
     }
 
-    /// The same for a recorded run.
+    /// Saves a recorded run and returns its path. Reports a failure on standard error.
     pub(crate) fn record(&self, run: &Recorded) -> Option<PathBuf> {
         self.put(&json!(run), &run.file_name(), true, &|file| run.write(file))
     }

@@ -38,7 +38,7 @@ impl Skipped {
         Ok(skipped)
     }
 
-    /// The same, and progress.
+    /// A copy that also skips the check of progress.
     pub(crate) fn and_progress(&self) -> Self {
         Self { properties: self.properties | bit(RECOVERABILITY).unwrap_or(0), ..self.clone() }
     }

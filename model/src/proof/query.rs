@@ -14,7 +14,7 @@ use crate::refinement::machine::ast::{Machine, Node, Quantifier, Sort, Statement
 pub enum Asked {
     /// A function of these elements, before the action.
     Before(usize, Vec<usize>),
-    /// Like `Before`, after the action; only for functions that the action sets.
+    /// A function of these elements, after the action; only for functions that the action sets.
     After(usize, Vec<usize>),
     /// A parameter of the action.
     Parameter(Variable),

@@ -144,7 +144,7 @@ const RELEASE: &str = "Each server n > 0 starts as if it had once stood for view
 
 const EPOCHS: &str = "View 3/1.0 is view 1.0 of the epoch that began with the membership change in slot 3.";
 
-/// Like [`MESSAGES`], for what only traces without a scope have.
+/// The notations that only traces without a scope have: the text that shows that one is used, and what it means.
 const SAMPLED: &[(&str, &str)] = &[
     (". at ", "'at 120' is the time of a step, in the unit of the setting."),
     ("applies ", "A letter stands for the value of a client's update. Letters repeat."),

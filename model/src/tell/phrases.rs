@@ -14,7 +14,7 @@ pub fn the_servers(of: impl IntoIterator<Item = ServerId>) -> String {
     }
 }
 
-/// Like `the_servers`, with only the numbers.
+/// Servers' numbers in a list: `0 and 1`, `2`, or `nobody`.
 pub fn servers(of: impl IntoIterator<Item = ServerId>) -> String {
     let numbers: Vec<_> = of.into_iter().map(|server| server.to_string()).collect();
     match &numbers[..] {

@@ -18,7 +18,7 @@ pub(super) fn of(system: &System, state: &State) -> Vec<&'static str> {
     names
 }
 
-/// The same without the check of progress.
+/// The checked safety properties that a state violates. Progress is not checked.
 pub(super) fn of_safety(system: &System, state: &State) -> Vec<&'static str> {
     let checked = ones(system.looked_for())
         .filter(|&at| PROPERTIES.get(at).is_some_and(|it| it.name != RECOVERABILITY));

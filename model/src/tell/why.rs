@@ -51,7 +51,7 @@ pub fn why(system: &System, property: &str, run: &Steps) -> String {
     known.unwrap_or_else(|| format!("'{}' is violated after the last step", violations::called(property)))
 }
 
-/// Like `why`, for a counterexample.
+/// Why a counterexample violates its property.
 pub fn reason(found: &Counterexample) -> String {
     why(&found.system, found.property, &found.path)
 }

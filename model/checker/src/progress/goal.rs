@@ -41,7 +41,7 @@ pub(super) struct Standing {
     membership: Membership,
     /// Whether it recovers a disk that it has really lost. A handler cannot excuse a server by saying so.
     lost: bool,
-    /// The same for a damaged disk.
+    /// Whether it repairs a disk that is really damaged. A handler cannot excuse a server by saying so.
     damaged: bool,
     /// See [`named_disks`].
     named: [Incarnation; SERVERS_MAX],

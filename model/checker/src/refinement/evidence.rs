@@ -125,7 +125,7 @@ impl Case {
         Self { recovery: false, action, asked, arguments, counted: None, facts: Vec::new() }
     }
 
-    /// Like `new`, for an action of the machine for lost disks.
+    /// A case for an action of the machine for lost disks.
     pub(super) fn recovery<const N: usize>(action: &'static str, asked: Asked, elements: [u64; N]) -> Self {
         Self { recovery: true, ..Self::new(action, asked, elements) }
     }

@@ -11,7 +11,7 @@ use super::{CLOCKS, ONE_PACE, OutOfBound, SHORT_CLOCKS, Scope};
 const LEASE_CRASH: Scope =
     Scope { rounds: 1, lease: Some(SHORT_CLOCKS), crashes: 1, crashes_together: Some(1), ..Scope::BASE };
 
-/// The same on disks that write late. With three servers that all reach each other, this is out of reach.
+/// Leases with drifting clocks, a restart, and disks that write late. With three servers that all reach each other, it is out of reach.
 const EVERYTHING: Scope = Scope {
     flush: true,
     probes: &[

@@ -51,7 +51,7 @@ const FLEXIBLE_LEASE: Scope = Scope {
     ..Scope::BASE
 };
 
-/// The same servers with one update, and one round for a leader or its rival.
+/// Four servers whose quorums differ, with one update, and one round for a leader or its rival.
 const FLEXIBLE_READS: Scope = Scope {
     slots: 1,
     updates: 1,

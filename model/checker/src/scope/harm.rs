@@ -43,7 +43,7 @@ const RIVAL_LEASE: Scope = Scope {
     ..RIVAL
 };
 
-/// The same after a change that keeps all members.
+/// A leader and its rival each ask for the lease once, after a change that keeps all members.
 const NEXT_EPOCH: Scope = Scope {
     change: Some((0, 2)),
     slots: 1,

@@ -150,7 +150,7 @@ pub fn search<S: Space>(space: &S, limits: &Limits<'_>, progress: &Progress) -> 
     search_until(space, limits, false, progress)
 }
 
-/// Like `search`. With `first` it ends after the level in which any property is violated.
+/// Searches a state space. With `first`, the search ends after the level in which any property is violated.
 pub(super) fn search_until<S: Space>(
     space: &S,
     limits: &Limits<'_>,

@@ -61,7 +61,7 @@ pub(crate) fn guarded<T>(call: Call, work: impl FnOnce() -> T) -> Result<T, Stri
     result.map_err(|_| PANIC.take())
 }
 
-/// The same for work that belongs to no scope.
+/// The result of `work` that belongs to no scope, or the message and place of its panic.
 pub fn guarded_in<T>(part: &'static str, work: impl FnOnce() -> T) -> Result<T, String> {
     guarded(Call::In(part), work)
 }

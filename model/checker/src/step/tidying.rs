@@ -21,7 +21,7 @@ const LATER: LocalTime = LocalTime(NOW.0 + AHEAD.0);
 /// More repetitions than any back-off counts.
 const REPETITIONS: usize = 7;
 
-/// The same server at a later time, for which all that is over has been over for long.
+/// A copy of a server at a later time, in which every expired time has expired long ago.
 pub(super) fn aged(server: &Server) -> Server {
     let mut twin = server.clone();
     age_expired(&mut twin, NOW, AHEAD);

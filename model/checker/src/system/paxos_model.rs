@@ -138,7 +138,7 @@ pub fn always<M: Holds>(properties: u64) -> Vec<Property<M>> {
     invariants(properties)
 }
 
-/// Like [`Holds`], for any kind of state.
+/// A model whose properties are those of [`PROPERTIES`]. Unlike [`Holds`], it may have any type of state.
 pub(crate) trait Judge: Model {
     fn judge(&self, property: usize, state: &Self::State) -> bool;
 }

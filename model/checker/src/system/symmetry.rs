@@ -50,7 +50,7 @@ impl System {
                 || all.into_iter().any(|servers| !self.acts_alike(&Renaming { servers, last_update: None })))
     }
 
-    /// The same for updates.
+    /// Whether the search took updates for interchangeable that are not.
     pub(crate) fn tells_updates_apart(&self) -> bool {
         let last_update =
             self.scope.updates.checked_sub(1).filter(|&last| last > 0 && !self.scope.one_client);

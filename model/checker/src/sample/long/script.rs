@@ -63,7 +63,7 @@ struct Cue {
 enum Matching {
     /// That message. A step that is not possible ends the run.
     Exact,
-    /// The same, and each step notes whether it is idle. That copies its server.
+    /// Like `Exact`, but each step also notes whether it is idle, which costs a copy of its server.
     Watched,
     /// What the same step has sent in its place. A step that is not possible is left out.
     ByOrigin,
