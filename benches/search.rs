@@ -84,7 +84,7 @@ fn own(system: &System) -> u64 {
     found.transitions as u64
 }
 
-/// Like `own`, with stateright's search.
+/// Runs stateright's search. Returns the number of transitions, plus one for the initial state.
 fn reference(system: System) -> u64 {
     PaxosModel::from(system).checker().threads(1).spawn_bfs().join().state_count() as u64
 }

@@ -49,7 +49,7 @@ impl Cluster {
         Self::start_each(setup, |_| settings.into())
     }
 
-    /// The same, with each server's own settings.
+    /// Starts new servers, each with the TOML that `settings` gives for it, and waits until all follow one leader.
     pub(crate) fn start_each(setup: Setup, settings: impl Fn(u8) -> String) -> Result<Self, Failure> {
         let (within, _) = (disk::directory(), program::path()?);
         handle_interrupts();

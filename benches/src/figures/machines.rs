@@ -50,7 +50,7 @@ pub(super) enum Answers {
     Apart,
     /// Once all groups' commands are executed in one order, by turns.
     Turns,
-    /// Like `Turns`, but ordered by cuts.
+    /// Once all groups' commands are executed in one order, by cuts.
     Cuts,
 }
 

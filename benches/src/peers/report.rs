@@ -48,7 +48,7 @@ struct Row<'a> {
     outcomes: Vec<&'a Outcome>,
     /// The factor by which Leasehold's store is better, from figures of the same round.
     ratio: Option<f64>,
-    /// The same factor for this system's own program with Leasehold as its library.
+    /// The factor by which this system's own program is better with Leasehold as its library.
     library_ratio: Option<f64>,
 }
 

@@ -127,7 +127,7 @@ impl System {
         }
     }
 
-    /// The same program with Leasehold as its library, if this system has another. Both sides ask a quorum for a read, or neither does.
+    /// The system that runs this one's program on Leasehold, if this one uses another library. Both ask a quorum for a read, or neither.
     pub(super) fn on_leasehold(self) -> Option<Self> {
         match self {
             Self::Openraft | Self::Floor => Some(Self::LeaseholdMapLease),

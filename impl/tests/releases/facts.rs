@@ -53,7 +53,7 @@ impl Facts {
         self.assert_kept_where(file, |_| true);
     }
 
-    /// The same for some of the recorded lines.
+    /// Like `assert_kept`, but asserts only the recorded lines for which `applies` is true.
     pub(crate) fn assert_kept_where(&self, file: &str, applies: fn(&str) -> bool) {
         if let Ok(release) = std::env::var("RECORD_RELEASE") {
             let path = recorded::directory(&release).join(file);

@@ -37,7 +37,7 @@ impl Installation {
         self.record_data_of(&["0"], to);
     }
 
-    /// The same for these servers.
+    /// Keeps the data of these servers, which have stopped, as a release's record.
     pub(super) fn record_data_of(&self, servers: &[&str], to: &Path) {
         fs::create_dir(to).expect("a record is written once");
         servers.iter().for_each(|server| record_directory(&self.path(server), &to.join(server)));

@@ -20,7 +20,7 @@ pub(crate) fn each(name: &str) -> impl Iterator<Item = PathBuf> {
     since(RELEASES[0], name)
 }
 
-/// The same, for what the releases before `first` did not write.
+/// A file or directory as each release from `first` on has left it.
 pub(crate) fn since(first: &str, name: &str) -> impl Iterator<Item = PathBuf> {
     let first = RELEASES.iter().position(|release| *release == first).expect("it is a release");
     RELEASES[first..].iter().map(move |release| directory(release).join(name))

@@ -67,7 +67,7 @@ pub(crate) fn traces(seed: u64, lasts_ms: i64) -> Vec<Vec<(String, Vec<u8>)>> {
 /// The name and contents of each of a server's trace files.
 type TraceFiles = Vec<(String, Vec<u8>)>;
 
-/// The same after a hand-over, in files of this size, and who handed over.
+/// Each server's trace files, of `file_bytes` each, after a run with a hand-over; and the server that handed over.
 pub(crate) fn traces_of_handover(file_bytes: usize) -> (Vec<TraceFiles>, usize) {
     let mut world = calm(8_000);
     world.servers.iter_mut().for_each(|server| server.record = Memory::new(file_bytes));

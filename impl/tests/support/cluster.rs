@@ -88,7 +88,7 @@ impl Builder {
         self.settings_by(|_| lines.into())
     }
 
-    /// Like [`Self::settings`], with other lines for each server.
+    /// Adds to each server's file the lines that `lines` gives for that server. Call it after [`Self::spares`].
     pub(crate) fn settings_by(self, lines: impl Fn(u8) -> String) -> Self {
         Self { settings: (0..self.founders + self.spares).map(lines).collect(), ..self }
     }

@@ -158,7 +158,7 @@ struct Server {
     steps: Vec<Step>,
     /// The connection and request number for each of `steps`.
     askers: Vec<(u64, u64)>,
-    /// Like `askers`, for each undecided batch.
+    /// For each undecided batch, the connection and request number of each of its steps.
     waiting: HashMap<u64, Vec<(u64, u64)>>,
     next_batch: u64,
     applied: usize,

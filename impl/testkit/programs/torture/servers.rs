@@ -236,7 +236,7 @@ impl Servers {
         Ok(None)
     }
 
-    /// Like `leader`, without waiting.
+    /// The running server that leads the highest view now, by the servers' logs.
     pub(crate) fn leads(&self) -> Result<Option<u8>, Box<dyn Error>> {
         let views = self.running().into_iter().map(|server| Ok((self.view_led(server)?, server)));
         let views = views.collect::<Result<Vec<_>, Box<dyn Error>>>()?;

@@ -200,7 +200,7 @@ impl<M: StateMachine + 'static> Simulation<M> {
         run(&Rc::new(self.subject), &self.settings)
     }
 
-    /// Like [`Self::run`], for a test.
+    /// Like [`Self::run`], but panics on a failure, as a test needs.
     ///
     /// # Panics
     /// With the report of the first failure.

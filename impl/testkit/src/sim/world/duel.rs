@@ -28,7 +28,7 @@ use crate::sim::hardware::machine::Order;
 const LASTS_MAX: Span = millis(600);
 /// Maximum gaps between turns: from about the time that a promise takes to many times that.
 const GAPS_MAX: [Span; 3] = [millis(1), millis(5), millis(30)];
-/// Like `GAPS_MAX`, for duels that isolate different servers at each turn; some gaps outlast a lease. Such a duel lasts up to
+/// Maximum gaps between turns in duels that isolate different servers at each turn; some outlast a lease. Such a duel lasts up to
 /// `LEFT_OUT_TURNS` gaps.
 const LEFT_OUT_MAX: [Span; 3] = [millis(6), millis(20), millis(600)];
 const LEFT_OUT_TURNS: i64 = 12;

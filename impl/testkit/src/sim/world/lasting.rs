@@ -58,7 +58,7 @@ pub enum Lasting {
     DeafWhileFetching,
     /// An earlier copy of its disk is put back.
     RolledBack,
-    /// The same, but the server is cut off until it has restarted so often, and its log has outgrown the lost one.
+    /// An earlier copy of its disk is put back, and it is cut off until it has restarted so often and its log has outgrown the lost one.
     RolledBackAndRestarted(u8),
     /// It gets a disk of an earlier cluster with the same id.
     LeftOver,

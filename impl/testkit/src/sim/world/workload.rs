@@ -102,7 +102,7 @@ pub enum Pace {
     Usual,
     /// Back-to-back operations.
     Fast,
-    /// Like `Fast`, but all operations are updates, of this many bytes if the workload can choose.
+    /// Back-to-back updates, of this many bytes if the workload can choose.
     Rush(usize),
     /// Updates of this many bytes, with pauses of up to this long.
     Steady(usize, Span),
