@@ -9,21 +9,7 @@ import time
 
 import tallies
 from processes import execute
-from records import (
-    EVIDENCE,
-    NONE,
-    TABLE,
-    Piece,
-    Tree,
-    evidence_page,
-    head,
-    now,
-    read_pieces,
-    record_pass,
-    seed_after,
-    select,
-    set_record,
-)
+from records import NONE, TABLE, Piece, Tree, head, now, read_pieces, record_pass, seed_after, select, set_record
 from turns import take_turns
 
 PIECE_MINUTES = 60
@@ -129,12 +115,7 @@ def main(script: str, arguments: list[str]) -> bool:
     add("--minutes", type=minutes, default=float("inf"), metavar="N", help="stop after so long; the next run resumes")
     add("--piece-minutes", type=minutes, default=PIECE_MINUTES, metavar="N", help="fail a longer piece (%(default)s)")
     add("--again", action="store_true", help="also run what has passed on this code")
-    add("--evidence", choices=["write"], help=f"only bring {EVIDENCE} up to date")
     options, pieces = parser.parse_intermixed_args(arguments), read_pieces()
-    if options.evidence == "write":
-        EVIDENCE.write_text(evidence_page(pieces))
-        tallies.publish()
-        return True
 
     tier = "measure" if script == "measure" else "release" if options.release else "soak"
     offered = [piece for piece in pieces if piece.tier == tier]

@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -45,17 +46,12 @@ class Repository(unittest.TestCase):
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         subprocess.run(["git", "init", "--quiet", self.root], check=True)
-        claim = "| claim | evidence | limits | `one`, `two` | ? |\n\n<!-- soak -->\n<!-- /soak -->\n"
-        for name, text in {"ci/pieces.toml": self.table, "docs/evidence.md": claim, "a/file": "", "b/file": ""}.items():
+        for name, text in {"ci/pieces.toml": self.table, "a/file": "", "b/file": ""}.items():
             (self.root / name).parent.mkdir()
             (self.root / name).write_text(text)
         (self.root / ".gitignore").write_text("ran\nbuilt\n")
-        (self.root / "CHANGELOG.md").write_text("\n## 0.1\n")
-        self.first = self.commit()
-
-    def commit(self):
-        script = "git add . && git -c user.name=t -c user.email=t commit -qm t && git rev-parse --short=7 HEAD"
-        return subprocess.check_output(script, shell=True, cwd=self.root, text=True).strip()
+        script = "git add . && git -c user.name=t -c user.email=t commit -qm t"
+        subprocess.run(script, shell=True, cwd=self.root, check=True)
 
     def expect(self, words, code, said=""):
         command = [sys.executable, pieces.__file__, *words.split()]
@@ -79,21 +75,11 @@ class Runner(Repository):
             self.expect("full --release", 0)
         self.assertEqual(self.read("ran").split(), ["one"] + ["0/2", "1/2"] * 5)
 
-    def test_the_evidence_page_names_releases_and_does_not_age(self):
-        self.expect("full --release", 0)
-        (self.root / "CHANGELOG.md").write_text(f"| 0.1 | {self.first} |\n\n## 0.2\n\n## 0.1\n")
-        (self.root / "b/file").write_text("x")
-        self.commit()
-        self.expect("full --evidence write", 0)
-        self.assertIn("| 0.1 |", self.read("docs/evidence.md"))
-        self.expect("full two", 0)
-        self.assertIn("| 0.1, 0.2 |", self.read("docs/evidence.md"))
-
     def test_a_failure_withdraws_an_earlier_pass(self):
         self.expect("full --release", 0)
         (self.root / "broken").touch()
         self.expect("full --release --again", 1, "2 of 3")
-        self.assertIn("**failed**", self.read("docs/evidence.md"))
+        self.expect("full --release --status", 1, "FAILED on ")
 
     def test_the_soak_takes_the_oldest_first_and_new_seeds(self):
         self.expect("full random", 0)
@@ -178,7 +164,6 @@ class Soak(Repository):
         self.expect("full busy", 0)
         current, ever = self.tally("busy")
         self.assertTrue(0 < first.seconds < current.seconds == ever.seconds, (first, current, ever))
-        self.assertRegex(self.read("docs/evidence.md"), r"\| `idle` \| 0.00 \| 2 \| 0 \|")
         (self.root / "b/file").write_text("x")
         self.assertEqual((self.tally("busy")[0], self.tally("idle.x")[0]), (current, tallies.Count()))
         self.expect("full idle.x", 0)
@@ -231,7 +216,10 @@ class Table(unittest.TestCase):
         self.assertEqual(self.affected("impl/node/src/frontend/redis.rs") & (of_protocol | of_servers), of_servers)
 
     def test_the_evidence_page_names_only_pieces_that_exist(self):
-        self.assertIn("`check`", records.evidence_page(records.read_pieces()))
+        cells = re.findall(r"^(?:\|[^|\n]*){3}\| (`[^|\n]*`) \|$", Path("docs/evidence.md").read_text(), flags=re.M)
+        names = set(re.findall(r"`(.+?)`", " ".join(cells)))
+        self.assertIn("check", names)
+        self.assertLessEqual(names, {name for it in records.read_pieces() for name in (it.entry, it.name)})
 
 
 if __name__ == "__main__":

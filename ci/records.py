@@ -1,7 +1,6 @@
-"""The pieces of ci/pieces.toml, what ci/passed.tsv records of each, and their releases in docs/evidence.md."""
+"""The pieces of ci/pieces.toml, and what ci/passed.tsv records of each."""
 
 import fcntl
-import functools
 import hashlib
 import os
 import re
@@ -17,10 +16,8 @@ from typing import NamedTuple
 TABLE = Path("ci/pieces.toml")
 RECORDS = Path("ci/passed.tsv")
 TALLIES = Path("ci/soak.tsv")
-CHANGELOG = Path("CHANGELOG.md")
-EVIDENCE = Path("docs/evidence.md")
 # A pass writes these, so they cannot be inputs.
-OUTPUTS = (RECORDS, TALLIES, EVIDENCE, "docs/measurements", "docs/measurements.md")
+OUTPUTS = (RECORDS, TALLIES, "docs/measurements", "docs/measurements.md")
 # Far above the fixed seeds of the other tiers.
 NEW_SEEDS = range(10**6, 10**9)
 NONE = "-"
@@ -131,38 +128,6 @@ def head() -> str:
     return git("rev-parse", "--short=7", "HEAD") + "+" * bool(changes)
 
 
-@functools.cache
-def release_of(commit: str) -> str:
-    """The first release in the changelog that has this commit, or else the release that is being made."""
-    changelog = CHANGELOG.read_text()
-    released: list[tuple[str, str]] = re.findall(r"^\| ([\d.]+) \| (\w+) \|$", changelog, flags=re.M)
-    for release, last in [*released, (changelog.split("\n## ")[1].split()[0], "HEAD")]:
-        git = ["git", "merge-base", "--is-ancestor", commit.rstrip("+"), last]
-        if subprocess.run(git, capture_output=True, check=False).returncode == 0:
-            return release
-    return commit  # This clone lacks the history.
-
-
-def last_pass(pieces: list[Piece], tree: Tree) -> str:
-    """Where an entry of the table last passed whole: the release of its oldest piece, in the tier that ran later."""
-    if any(tree.record(piece).outcome == "failed" for piece in pieces):
-        return "**failed**"
-    tiers = [[tree.record(it) for it in pieces if it.tier == tier] for tier in sorted({it.tier for it in pieces})]
-    latest = max((min(records, key=lambda it: it.passed) for records in tiers), key=lambda it: it.passed)
-    return "**never**" if latest.commit == NONE else release_of(latest.commit)
-
-
-def evidence_page(pieces: list[Piece]) -> str:
-    """The page with the releases in the last cell of each claim. The cell before it names the claim's pieces."""
-    tree = Tree()
-
-    def with_releases(row: re.Match[str]) -> str:
-        releases = {last_pass(select(pieces, [name]), tree) for name in re.findall(r"`(.+?)`", row[2])}
-        return f"{row[1]}| {row[2]} | {', '.join(sorted(releases))} |"
-
-    return re.sub(r"^((?:\|[^|\n]*){3})\| (`[^|\n]*`) \|[^|\n]*\|$", with_releases, EVIDENCE.read_text(), flags=re.M)
-
-
 def select(pieces: list[Piece], names: list[str]) -> list[Piece]:
     chosen = []
     for name in names:
@@ -180,7 +145,6 @@ def set_record(record: Record) -> None:
         pieces, records = read_pieces(), {**read_records(), record.piece: record}
         rows = [Record._fields, *filter(None, (records.get(it.key) for it in pieces))]
         RECORDS.write_text("".join("\t".join(row) + "\n" for row in rows))
-        EVIDENCE.write_text(evidence_page(pieces))
 
 
 def now() -> str:

@@ -1,11 +1,11 @@
-"""The processor time, runs and faults of each random family, in ci/soak.tsv and as tables."""
+"""The processor time, runs and faults of each random family, in ci/soak.tsv and as a table."""
 
 import fcntl
 import re
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from records import EVIDENCE, NONE, RECORDS, TALLIES, Piece, Tree, read_pieces
+from records import NONE, RECORDS, TALLIES, Piece, Tree
 
 
 class Count(NamedTuple):
@@ -50,7 +50,6 @@ def add(family: Piece, inputs: str, turn: Count) -> None:
         for name, (code, *counts) in sorted(tallies.items()):
             rows.append([name, code, *("{:.1f}\t{}\t{}".format(*it) for it in counts)])
         TALLIES.write_text("".join("\t".join(row) + "\n" for row in rows))
-        publish()
 
 
 def counts_of(families: list[Piece], tree: Tree, tallies: dict[str, Tally]) -> tuple[Count, Count]:
@@ -75,14 +74,3 @@ def table(families: list[Piece]) -> str:
         on_this_code = f"{seconds / 3600:14.2f}{runs:12,}{faults:8}"
         lines.append(f"{name:{width}}{on_this_code}{ever.seconds / 3600:16.2f}{ever.faults:8}")
     return "".join(f"{line}\n" for line in lines)
-
-
-def publish() -> None:
-    """Puts a table between the evidence page's markers `soak`, with a row for each entry of ci/pieces.toml."""
-    tree, tallies, families = Tree(), read(), [it for it in read_pieces() if it.is_family]
-    rows = {f"`{it.entry}`": [other for other in families if other.entry == it.entry] for it in families}
-    text = "| family | processor hours | runs | faults |\n| --- | ---: | ---: | ---: |\n"
-    for name, members in (rows | {"all": families}).items():
-        seconds, runs, faults = counts_of(members, tree, tallies)[0]
-        text += f"| {name} | {seconds / 3600:.2f} | {runs:,} | {faults} |\n"
-    EVIDENCE.write_text(re.sub(r"(?s)(?<=<!-- soak -->\n).*(?=<!-- /soak -->)", text, EVIDENCE.read_text()))
