@@ -17,7 +17,7 @@ pub fn timed_scope(bounds: &Scope, random: &mut Random) -> Scope {
 }
 
 /// Draws the scope of a run with this many servers from the widest bounds.
-pub(in crate::system) fn scope_with(servers: u8, bounds: &Scope, random: &mut Random) -> Scope {
+pub(in crate::sample) fn scope_with(servers: u8, bounds: &Scope, random: &mut Random) -> Scope {
     let mut scope = Scope { servers, ..bounds.clone() };
     draw_members(&mut scope, random);
     draw_clocks(&mut scope, random);
