@@ -1,8 +1,8 @@
 //! How a node and the simulation drive a [`Layer`] without waiting for its machine.
 
+use leasehold_engine::server::Environment;
 use leasehold_engine::server::{Server, Stopped};
 use leasehold_engine::state_machine::StateMachine;
-use leasehold_engine::storage::Storage;
 use leasehold_engine::support::clock::Clock;
 use leasehold_transport::Network;
 
@@ -18,7 +18,7 @@ impl<M: StateMachine> Layer<M> {
     /// If the machine has rejected a checkpoint, or its results differ from the other executors'.
     pub fn poll(
         &mut self,
-        server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+        server: &mut Server<impl Environment, impl StateMachine>,
         spawn: Spawn<'_>,
     ) -> Result<(), Stopped> {
         server.set_gate(gate);

@@ -2,9 +2,9 @@
 
 use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::host::{Applied, Done, NodeError};
+use leasehold_engine::server::Environment;
 use leasehold_engine::server::{Server, Stopped};
 use leasehold_engine::state_machine::StateMachine;
-use leasehold_engine::storage::Storage;
 use leasehold_engine::support::clock::Clock;
 use leasehold_engine::wire::client_message::GROUP;
 use leasehold_transport::Network;
@@ -55,7 +55,7 @@ pub trait Groups {
     }
 }
 
-impl<C: Clock, D: Storage, N: Network, S: StateMachine> Groups for Server<C, D, N, S> {
+impl<E: Environment, S: StateMachine> Groups for Server<E, S> {
     fn propose(&mut self, group: u16, update: Payload, done: Done<Applied>) {
         self.propose(group, update, done);
     }

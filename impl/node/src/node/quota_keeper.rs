@@ -6,9 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use leasehold_engine::host::{Applied, NodeError};
+use leasehold_engine::server::Environment;
 use leasehold_engine::server::Server;
 use leasehold_engine::state_machine::StateMachine;
-use leasehold_engine::storage::Storage;
 use leasehold_engine::support::clock::{Clock, millis};
 use leasehold_engine::support::rng::Rng;
 use leasehold_engine::wire::status::Standing;
@@ -76,10 +76,7 @@ impl QuotaKeeper {
     }
 
     /// Does what is due. Returns alarms.
-    pub fn tend(
-        &mut self,
-        server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
-    ) -> Vec<String> {
+    pub fn tend(&mut self, server: &mut Server<impl Environment, impl StateMachine>) -> Vec<String> {
         let now = server.now();
         if now < self.look_at {
             return Vec::new();
@@ -114,7 +111,7 @@ impl QuotaKeeper {
     /// Takes this server's next step towards the first quota.
     fn call_the_roll(
         &mut self,
-        server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+        server: &mut Server<impl Environment, impl StateMachine>,
         reports: &BTreeMap<GroupId, Report>,
     ) {
         // Also a server that is a member of other groups only: it reads the first group's log, and forwards its answer.
@@ -148,7 +145,7 @@ impl QuotaKeeper {
 
     fn propose(
         &mut self,
-        server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+        server: &mut Server<impl Environment, impl StateMachine>,
         group: GroupId,
         control: Control,
     ) {
@@ -186,7 +183,7 @@ impl QuotaKeeper {
     }
 }
 
-fn leads(server: &Server<impl Clock, impl Storage, impl Network, impl StateMachine>, group: GroupId) -> bool {
+fn leads(server: &Server<impl Environment, impl StateMachine>, group: GroupId) -> bool {
     server.status(group).is_some_and(|status| status.role == Standing::Leading)
 }
 

@@ -8,4 +8,4 @@ use leasehold_transport::Udp;
 
 /// Boxed, so that the server is compiled once, here, and not again in every program that embeds one.
 pub(super) type Machine = Box<dyn StateMachine + Send>;
-pub(super) type NodeServer = Server<BootClock, Log, Udp, Machine>;
+pub(super) type NodeServer = Server<(BootClock, Log, Udp), Machine>;

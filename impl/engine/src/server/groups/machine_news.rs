@@ -8,11 +8,11 @@ use super::group::Group;
 use crate::host::Reply;
 use crate::host::index_query::{INDEX_QUERY, IndexAnswer};
 use crate::server::core::Core;
+use crate::server::environment::Environment;
 use crate::server::peers::endpoint::Endpoint;
 use crate::server::protocol::delays::BELIEVED_FOR;
 use crate::server::protocol::delays::HUNG_AFTER;
 use crate::state_machine::StateMachine;
-use crate::storage::Storage;
 use crate::support::clock::Clock;
 use crate::wire::client_message::{Answer, Ask, Request, Response};
 use crate::wire::peer_message::{News, PeerMessage};
@@ -33,7 +33,7 @@ impl<S: StateMachine> Group<S> {
 }
 
 /// Tells the peers of each copy that is in doubt, and asks them where the log ends if a database may be ahead of it. Call it with each heartbeat.
-pub(crate) fn share_doubts(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+pub(crate) fn share_doubts(core: &mut Core<impl Environment, impl StateMachine>) {
     for group in core.groups.hosted_mut() {
         if let Some(doubt) = group.host.doubt() {
             group.tell_members(&News::Doubt(doubt), &mut core.io.endpoint);
@@ -54,7 +54,7 @@ pub(crate) fn share_doubts(core: &mut Core<impl Clock, impl Storage, impl Networ
 
 /// Answers the [index queries](crate::host::index_query) that the handlers have let through.
 pub(crate) fn answer_index_queries(
-    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    core: &mut Core<impl Environment, impl StateMachine>,
     replies: &mut Vec<Reply>,
     now: LocalTime,
 ) {

@@ -14,6 +14,7 @@ use crate::host::trust::check_applier;
 use crate::host::{Applied, NodeError};
 use crate::server::clients::local;
 use crate::server::core::Core;
+use crate::server::environment::Environment;
 use crate::server::error::Stopped;
 use crate::server::groups::group::Group;
 use crate::server::groups::membership;
@@ -44,10 +45,7 @@ pub(crate) struct Upkeep {
 impl Upkeep {
     /// Applies membership changes. A new member's address and keys come from the change, unless this server's configuration file
     /// lists that member.
-    pub(crate) fn follow_members(
-        &mut self,
-        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
-    ) {
+    pub(crate) fn follow_members(&mut self, core: &mut Core<impl Environment, impl StateMachine>) {
         let news = core.groups.follow_members(&mut core.io);
         if news.is_empty() {
             return;
@@ -71,10 +69,7 @@ impl Upkeep {
     }
 
     /// Has the directory's state machine record a change of another group's members, if this server leads it. One at a time.
-    pub(crate) fn record_members(
-        &mut self,
-        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
-    ) {
+    pub(crate) fn record_members(&mut self, core: &mut Core<impl Environment, impl StateMachine>) {
         if !self.is_recording_due || !core.groups.has_all_machines() {
             return;
         }
@@ -97,7 +92,7 @@ impl Upkeep {
 
 /// Sets a peer's address.
 pub(crate) fn set_address(
-    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    core: &mut Core<impl Environment, impl StateMachine>,
     server: ServerId,
     address: SocketAddr,
 ) {
@@ -109,7 +104,7 @@ pub(crate) fn set_address(
 }
 
 pub(crate) fn on_heartbeat(
-    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    core: &mut Core<impl Environment, impl StateMachine>,
     from: ServerId,
     heartbeat: Heartbeat,
 ) {
@@ -131,9 +126,7 @@ pub(crate) fn on_heartbeat(
 }
 
 /// Sends this server's status to its peers and asks for theirs, when due. Returns whether it did.
-pub(crate) fn send_heartbeat(
-    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
-) -> bool {
+pub(crate) fn send_heartbeat(core: &mut Core<impl Environment, impl StateMachine>) -> bool {
     let Some(id) = core.groups.first().map(|group| group.id) else { return false };
     let now = core.clock.now();
     let Some(changes) = core.peers.begin_heartbeat(now) else { return false };
@@ -155,10 +148,7 @@ pub(crate) fn send_heartbeat(
 }
 
 /// Tells the peers how long syncs take here, unless that is nothing beside their timeouts.
-fn share_slow_sync(
-    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
-    now: LocalTime,
-) {
+fn share_slow_sync(core: &mut Core<impl Environment, impl StateMachine>, now: LocalTime) {
     let times = core.io.journal.sync_times(now);
     let Some(group) =
         core.groups.first().filter(|it| times.sync.times(8) > it.replica.config().election_timeout)
@@ -171,7 +161,7 @@ fn share_slow_sync(
 }
 
 /// Tells the peers what this server knows of its paths, and raises the alarms about them.
-fn share_paths(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>, now: LocalTime) {
+fn share_paths(core: &mut Core<impl Environment, impl StateMachine>, now: LocalTime) {
     let own = core.reporter().paths();
     core.mesh.on_heartbeat(core.setup.server, &own, now);
     core.survey.round_trip = core.mesh.all().longest_round_trip();
@@ -191,7 +181,7 @@ fn share_paths(core: &mut Core<impl Clock, impl Storage, impl Network, impl Stat
 }
 
 /// Records this step's changes in the telemetry.
-pub(crate) fn observe(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+pub(crate) fn observe(core: &mut Core<impl Environment, impl StateMachine>) {
     let Some(group) = core.groups.first() else { return };
     let (now, recovery) = (core.clock.now(), report::recovery(&core.groups));
     core.telemetry.note_recovery(recovery, now);
@@ -210,14 +200,14 @@ pub(crate) fn observe(core: &mut Core<impl Clock, impl Storage, impl Network, im
 }
 
 /// Shows the first group's log to the handler of the lineage.
-pub(crate) fn show_log(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+pub(crate) fn show_log(core: &mut Core<impl Environment, impl StateMachine>) {
     if let Some(Group { replica, .. }) = core.groups.first() {
         core.peers.lineage.on_log(replica.durable());
     }
 }
 
 /// Opens a session in the first group, if the cluster would get no lineage otherwise.
-pub(crate) fn seek_lineage(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+pub(crate) fn seek_lineage(core: &mut Core<impl Environment, impl StateMachine>) {
     let Some(first) = core.groups.first().filter(|it| !core.peers.lineage.is_settled() && it.leads()) else {
         return;
     };
@@ -230,7 +220,7 @@ pub(crate) fn seek_lineage(core: &mut Core<impl Clock, impl Storage, impl Networ
 }
 
 /// Tells the handler of the switch what this server knows, and has each group act on that.
-pub(crate) fn tend_switch(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+pub(crate) fn tend_switch(core: &mut Core<impl Environment, impl StateMachine>) {
     let stages = || core.groups.hosted().map(|group| group.host.stage());
     core.peers.stage = stages().fold(core.peers.stage, Stage::max);
     if stages().all(|stage| stage == Stage::Switched) {
@@ -242,9 +232,7 @@ pub(crate) fn tend_switch(core: &mut Core<impl Clock, impl Storage, impl Network
 }
 
 /// Stores the cluster's lineage once it is known. Fails if this server turns out to be of another cluster.
-pub(crate) fn store_lineage(
-    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
-) -> Result<(), Stopped> {
+pub(crate) fn store_lineage(core: &mut Core<impl Environment, impl StateMachine>) -> Result<(), Stopped> {
     show_log(core);
     let Some(Group { replica, .. }) = core.groups.first() else { return Ok(()) };
     if let Some(lineage) = core.peers.unstored_lineage() {
@@ -259,9 +247,7 @@ pub(crate) fn store_lineage(
 }
 
 /// Stores what each copy's audit has found, and proposes its next entry. Fails if a copy must stop.
-pub(crate) fn tend_audits(
-    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
-) -> Result<(), Stopped> {
+pub(crate) fn tend_audits(core: &mut Core<impl Environment, impl StateMachine>) -> Result<(), Stopped> {
     let (now, policy) = (core.clock.now(), core.groups.snapshot_policy());
     for Group { id, host, replica, snapshots, .. } in core.groups.hosted_mut() {
         let trust = host.seen().applier.trust();

@@ -8,12 +8,12 @@ use crate::handlers::bundle;
 use crate::handlers::payload::Payload;
 use crate::host::ReplyTo;
 use crate::server::core::Core;
+use crate::server::environment::Environment;
 use crate::server::groups::group::Batches;
 use crate::state_machine::StateMachine;
-use crate::storage::Storage;
 use crate::support::clock::Clock;
 
-impl<C: Clock, D: Storage, N: Network, S: StateMachine> Core<C, D, N, S> {
+impl<E: Environment, S: StateMachine> Core<E, S> {
     pub(crate) fn batch_command(&mut self, id: u16, command: Command<Payload>) {
         let Some(group) = self.groups.get_mut(id) else { return };
         group.batches.commands.push(command);

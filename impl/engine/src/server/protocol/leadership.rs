@@ -9,8 +9,8 @@ use spec::{Command, Input, LocalTime, ServerId, ServerSet, Span};
 
 use super::delays::HUNG_AFTER;
 use crate::server::core::Core;
+use crate::server::environment::Environment;
 use crate::state_machine::StateMachine;
-use crate::storage::Storage;
 use crate::support::clock::{Clock, millis};
 use crate::wire::client_message::{Answer, GROUP};
 use crate::wire::peer_message::{News, PeerMessage};
@@ -28,10 +28,7 @@ pub(crate) struct Leadership {
 
 impl Leadership {
     /// Hands over the groups whose home server has been ready for long enough.
-    pub(crate) fn rebalance(
-        &mut self,
-        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
-    ) {
+    pub(crate) fn rebalance(&mut self, core: &mut Core<impl Environment, impl StateMachine>) {
         if core.groups.hosted().len() < 2 {
             return;
         }
@@ -59,7 +56,7 @@ impl Leadership {
 
 /// Hands a group over to a [faster voter](timeouts::faster_voter), and begins a back-off.
 pub(crate) fn give_up_as_slow(
-    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    core: &mut Core<impl Environment, impl StateMachine>,
     group: u16,
     successor: ServerId,
 ) {
@@ -69,7 +66,7 @@ pub(crate) fn give_up_as_slow(
 }
 
 /// Tells the peers if this server wants no group back. Call it with each heartbeat.
-pub(crate) fn share_back_off(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+pub(crate) fn share_back_off(core: &mut Core<impl Environment, impl StateMachine>) {
     if core.slow_leaders.backs_off(core.clock.now()) {
         for to in core.groups.directory().servers().iter().filter(|&it| it != core.setup.server) {
             core.io.endpoint.send(to, GROUP, &PeerMessage::News(News::SlowLeader));
@@ -78,9 +75,7 @@ pub(crate) fn share_back_off(core: &mut Core<impl Clock, impl Storage, impl Netw
 }
 
 /// Hands over each group whose state machine keeps its clients waiting, if another voter's machine would not.
-pub(crate) fn leave_hung_machines(
-    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
-) {
+pub(crate) fn leave_hung_machines(core: &mut Core<impl Environment, impl StateMachine>) {
     for id in core.groups.hosted_ids() {
         let Some(roster) = core.roster(id).filter(|it| it.group.leads()) else { continue };
         let (host, replica) = (&roster.group.host, &roster.group.replica);
@@ -103,7 +98,7 @@ pub(crate) fn leave_hung_machines(
 
 /// Handles a client's transfer request. Never transfers to a silent server, which would cause an outage.
 pub(crate) fn on_transfer(
-    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    core: &mut Core<impl Environment, impl StateMachine>,
     id: u16,
     to: Option<ServerId>,
 ) -> Answer {
@@ -128,7 +123,7 @@ pub(crate) fn on_transfer(
 /// The Release precedes `TimeoutNow` in the same datagram, so the successor's own grant ends first. If another server's grant
 /// has not ended, the successor asks it again after the retry interval.
 pub(crate) fn transfer(
-    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    core: &mut Core<impl Environment, impl StateMachine>,
     group: u16,
     to: ServerId,
 ) -> bool {
@@ -142,7 +137,7 @@ pub(crate) fn transfer(
 }
 
 /// Gives up leading, so that another server can take over at once.
-pub(crate) fn resign(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+pub(crate) fn resign(core: &mut Core<impl Environment, impl StateMachine>) {
     for id in core.groups.hosted_ids() {
         let successor = core.roster(id).and_then(|roster| roster.successor());
         give_up(core, id, successor);
@@ -151,11 +146,7 @@ pub(crate) fn resign(core: &mut Core<impl Clock, impl Storage, impl Network, imp
 }
 
 /// Ends this server's leadership of one group, by a transfer if that is possible.
-fn give_up(
-    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
-    group: u16,
-    successor: Option<ServerId>,
-) {
+fn give_up(core: &mut Core<impl Environment, impl StateMachine>, group: u16, successor: Option<ServerId>) {
     if !successor.is_some_and(|to| transfer(core, group, to)) {
         core.input(group, Input::Resign);
     }

@@ -24,7 +24,7 @@ pub const NEVER: i64 = i64::MAX;
 /// Small enough that trace files occasionally roll over.
 const TRACE_FILE_BYTES: usize = 256 << 10;
 
-pub(crate) type SimServer = Server<SimClock, SimDisk, SimNetwork, Box<dyn StateMachine>>;
+pub(crate) type SimServer = Server<(SimClock, SimDisk, SimNetwork), Box<dyn StateMachine>>;
 
 pub struct Machine {
     pub hardware: Rc<RefCell<Hardware>>,

@@ -37,7 +37,7 @@ impl MachineThread {
 
     pub(crate) fn step(
         &mut self,
-        server: &mut Server<SimClock, SimDisk, SimNetwork, Boxed>,
+        server: &mut Server<(SimClock, SimDisk, SimNetwork), Boxed>,
         hardware: &RefCell<Hardware>,
         state: impl Fn() -> Option<SharedState>,
         now: i64,

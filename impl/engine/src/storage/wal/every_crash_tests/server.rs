@@ -22,7 +22,7 @@ const DATAGRAM_BYTES: usize = 1400;
 pub(super) const STEPS_MAX: usize = 10_000;
 
 pub(super) struct Started {
-    pub(super) server: Server<Port, SteppedLog, Port, Numbers>,
+    pub(super) server: Server<(Port, SteppedLog, Port), Numbers>,
     pub(super) boots: u64,
     /// The damage that it has reported.
     pub(super) alarms: Vec<String>,
@@ -52,7 +52,7 @@ pub(super) fn start(
     let seed = opened.boots << 8 | u64::from(id);
     let socket = Socket::over(world.port(id), setup.origin(), DATAGRAM_BYTES, None, Entropy::seeded(seed));
     let log = SteppedLog::new(log, scenario);
-    let mut server = Server::new(setup, world.port(id), log, socket, Rng::seeded(seed))
+    let mut server = Server::<(_, _, _), _>::new(setup, world.port(id), log, socket, Rng::seeded(seed))
         .with_snapshots(SnapshotPolicy { slots: scenario.snapshot_slots, ..SnapshotPolicy::default() });
     for group in 0..scenario.groups {
         let records = opened.records.iter().filter(|(of, _)| *of == group).map(|(_, record)| record.clone());
