@@ -130,6 +130,12 @@ pub struct Found<S: Space> {
     pub broken: Vec<(u32, Path<S>)>,
 }
 
+impl<S: Space> Default for Found<S> {
+    fn default() -> Self {
+        Self { end: End::Exhausted, transitions: 0, distinct: 0, depth: 0, peak_bytes: 0, broken: Vec::new() }
+    }
+}
+
 /// A state that breaks properties that no state before it broke.
 struct Broken {
     bits: u64,
@@ -199,14 +205,7 @@ impl<'a, S: Space> Search<'a, S> {
             first: false,
             caches_bytes_max: (limits.memory_bytes)
                 .map_or(usize::MAX, |limit| space.caches_bytes().saturating_add(limit.max(CACHES_BYTES_MIN))),
-            found: Found {
-                end: End::Exhausted,
-                transitions: 0,
-                distinct: 0,
-                depth: 0,
-                peak_bytes: 0,
-                broken: Vec::new(),
-            },
+            found: Found::default(),
         }
     }
 

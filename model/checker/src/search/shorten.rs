@@ -1,6 +1,7 @@
 //! Makes the runs that the reduced search finds short enough to read.
 
 use crate::search::engine::{self, Limits, Path, Progress};
+use crate::support::shorten::shorten;
 use crate::system::{Action, System};
 
 /// Short runs that violate these properties, given by their bits: the shortest where the plain search finds them within `limits`, and
@@ -27,24 +28,16 @@ pub(super) fn runs(
 
 /// Leaves out actions until every one is needed.
 fn minimal(system: &System, property: usize, actions: &[Action]) -> Option<Path<System>> {
-    let mut best = perform(system, property, actions.iter().copied())?;
-    // From the end, because an action is often needed only by a later one that is not.
-    loop {
-        let without = |skipped: usize| {
-            let others = best.iter().enumerate().filter(|&(at, _)| at != skipped);
-            perform(system, property, others.filter_map(|(_, (_, action))| *action))
-        };
-        match (0..best.len() - 1).rev().find_map(without) {
-            Some(shorter) => best = shorter,
-            None => return Some(best),
-        }
-    }
+    let attempt = |actions: &[Action]| {
+        Some(perform(system, property, actions)?.into_iter().filter_map(|(_, action)| action).collect())
+    };
+    perform(system, property, &shorten(attempt(actions)?, attempt))
 }
 
 /// Takes the actions that are possible, until the property is violated.
-fn perform(system: &System, property: usize, actions: impl Iterator<Item = Action>) -> Option<Path<System>> {
+fn perform(system: &System, property: usize, actions: &[Action]) -> Option<Path<System>> {
     let (mut state, mut run) = (system.initial_state(), Vec::new());
-    for action in actions {
+    for &action in actions {
         if !system.holds(property, &state) {
             break;
         }

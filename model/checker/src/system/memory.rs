@@ -9,9 +9,10 @@ use spec::ServerId;
 use crate::scope::SERVERS_MAX;
 use crate::state::{BITMAP_MESSAGES, BITMAP_WORDS, GhostRef, MessageRef, MessageSet, NodeRef, State, ones};
 use crate::step::Input;
+use crate::system::System;
 use crate::system::observer::Judged;
 use crate::system::question::Question;
-use crate::system::{System, reduction};
+use crate::system::reduction::Verdicts;
 
 /// A bitmap of message indices.
 type Bits = [u64; BITMAP_WORDS];
@@ -30,21 +31,15 @@ pub struct Memory {
 }
 
 /// Cached results for one server state.
+#[derive(Default)]
 struct Row {
     delivered: Vec<Option<&'static Judged>>,
     /// Deliveries that change nothing, or lead out of the scope unseen by the properties.
     idle: Bits,
     others: Vec<(Input, &'static Judged)>,
-    says: Says,
+    says: Verdicts,
     /// The number of messages that `says` covers.
     asked: usize,
-}
-
-/// The messages that one or more servers consider dead, by reason (see [`reduction`]).
-#[derive(Clone, Copy, Default)]
-struct Says {
-    sender: [Bits; 2],
-    receiver: [Bits; 2],
 }
 
 /// The combined verdicts of all servers but one on the first `messages` messages.
@@ -52,56 +47,7 @@ struct Others {
     but: ServerId,
     nodes: [NodeRef; SERVERS_MAX],
     messages: usize,
-    says: Says,
-}
-
-impl Says {
-    fn join(&mut self, other: &Self, words: usize) {
-        for reason in 0..2 {
-            for word in 0..words {
-                self.sender[reason][word] |= other.sender[reason][word];
-                self.receiver[reason][word] |= other.receiver[reason][word];
-            }
-        }
-    }
-
-    /// The messages in a word that both ends consider dead. `self` and `other` together must cover all servers.
-    fn dead(&self, other: &Self, word: usize) -> u64 {
-        let reason = |reason: usize| {
-            (self.sender[reason][word] | other.sender[reason][word])
-                & (self.receiver[reason][word] | other.receiver[reason][word])
-        };
-        reason(0) | reason(1)
-    }
-}
-
-impl Row {
-    fn new() -> Self {
-        Self {
-            delivered: Vec::new(),
-            idle: [0; BITMAP_WORDS],
-            others: Vec::new(),
-            says: Says::default(),
-            asked: 0,
-        }
-    }
-
-    /// Extends `says` to messages interned since the last call.
-    fn ask(&mut self, system: &System, node: NodeRef, messages: &[MessageRef]) {
-        let me = node.replica.config().me;
-        for message in &messages[self.asked..] {
-            let (word, bit) = (message.0.index / 64, message.0.index % 64);
-            if message.from == me {
-                let says = reduction::sender_says(&node, message, system.scope.compactions > 0);
-                (0..2).for_each(|reason| self.says.sender[reason][word] |= u64::from(says[reason]) << bit);
-            }
-            if message.to == me {
-                let says = reduction::receiver_says(&node, message);
-                (0..2).for_each(|reason| self.says.receiver[reason][word] |= u64::from(says[reason]) << bit);
-            }
-        }
-        self.asked = messages.len();
-    }
+    says: Verdicts,
 }
 
 impl Memory {
@@ -128,18 +74,17 @@ impl Memory {
         }
     }
 
-    fn words(&self) -> usize {
-        self.messages.len().div_ceil(64)
-    }
-
     /// The row of a server, up to date.
     fn row(&mut self, system: &System, node: NodeRef) -> &mut Row {
         if node.0.index >= self.rows.len() {
             self.update(system);
         }
-        let row = self.rows[node.0.index].get_or_insert_with(|| Box::new(Row::new()));
+        let row = self.rows[node.0.index].get_or_insert_default();
         if system.drop_dead && row.asked < self.messages.len() {
-            row.ask(system, node, &self.messages);
+            for &message in &self.messages[row.asked..] {
+                row.says.ask(node, message, system.scope.compactions > 0);
+            }
+            row.asked = self.messages.len();
         }
         row
     }
@@ -182,7 +127,7 @@ impl Memory {
         self.learn(system, state.messages.bitmap());
         let place = usize::from(server.0);
         let idle = self.row(system, state.nodes[place]).idle;
-        for (word, &bits) in state.messages.bitmap().iter().enumerate().take(self.words()) {
+        for (word, &bits) in state.messages.bitmap()[..self.messages.len().div_ceil(64)].iter().enumerate() {
             for bit in ones(bits & self.addressed[place][word] & !idle[word]) {
                 add(self.messages[word * 64 + bit]);
             }
@@ -193,16 +138,12 @@ impl Memory {
     pub(super) fn drop_dead(&mut self, system: &System, state: &mut State, server: ServerId) {
         self.learn(system, state.messages.bitmap());
         let own = self.row(system, state.nodes[usize::from(server.0)]).says;
-        let others = self.others_say(system, state, server);
-        for word in 0..self.words() {
-            for bit in ones(state.messages.bitmap()[word] & own.dead(&others, word)) {
-                state.messages.remove(self.messages[word * 64 + bit]);
-            }
-        }
+        let dead = own.or(&self.others_say(system, state, server)).dead().and(&state.messages.bits);
+        dead.iter().for_each(|index| state.messages.remove(self.messages[index]));
     }
 
     /// The dead-message verdicts of all other servers. Cached, because consecutive calls are for steps at the same server.
-    fn others_say(&mut self, system: &System, state: &State, server: ServerId) -> Says {
+    fn others_say(&mut self, system: &System, state: &State, server: ServerId) -> Verdicts {
         let others =
             || system.servers().filter(move |&other| other != server).map(|other| usize::from(other.0));
         let same = |known: &&Others| {
@@ -212,11 +153,8 @@ impl Memory {
         if let Some(known) = self.others.as_ref().filter(same) {
             return known.says;
         }
-        let mut says = Says::default();
-        for place in others() {
-            let row_says = self.row(system, state.nodes[place]).says;
-            says.join(&row_says, self.words());
-        }
+        let join = |all: Verdicts, place: usize| all.or(&self.row(system, state.nodes[place]).says);
+        let says = others().fold(Verdicts::default(), join);
         self.others = Some(Others { but: server, nodes: state.nodes, messages: self.messages.len(), says });
         says
     }

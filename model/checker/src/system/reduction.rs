@@ -17,7 +17,7 @@
 
 use spec::{Message, Role, Rules, ServerId, Slot, View};
 
-use crate::state::{Envelope, MessageRef, Node, State};
+use crate::state::{BITMAP_WORDS, Envelope, MessageRef, Messages, Node, NodeRef, State};
 
 /// One end's verdict on whether a message is dead, for each of two reasons. It is dead if both ends agree on a reason, so
 /// verdicts can be cached per server.
@@ -28,6 +28,53 @@ pub fn dead(state: &State, message: MessageRef, compacts: bool) -> bool {
     let sender = sender_says(&state.nodes[usize::from(message.from.0)], &message, compacts);
     let receiver = receiver_says(&state.nodes[usize::from(message.to.0)], &message);
     (sender[0] && receiver[0]) || (sender[1] && receiver[1])
+}
+
+/// The messages that servers call dead, as their senders and as their receivers, for each reason.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Verdicts {
+    sender: [Messages; 2],
+    pub(crate) receiver: [Messages; 2],
+}
+
+impl Verdicts {
+    const DEAD: [Messages; 2] = [state_sets::messages::Messages([u64::MAX; BITMAP_WORDS]); 2];
+    pub(crate) const ALL: Self = Self { sender: Self::DEAD, receiver: Self::DEAD };
+
+    /// Adds a server's verdicts on a message that it sends or receives.
+    pub(crate) fn ask(&mut self, node: NodeRef, message: MessageRef, compacts: bool) {
+        let me = node.replica.config().me;
+        let note = |sets: &mut [Messages; 2], says: Says| {
+            (0..2).filter(|&reason| says[reason]).for_each(|reason| sets[reason].insert(message.0.index));
+        };
+        if message.from == me {
+            note(&mut self.sender, sender_says(&node, &message, compacts));
+        }
+        if message.to == me {
+            note(&mut self.receiver, receiver_says(&node, &message));
+        }
+    }
+
+    /// What two states of one server agree on.
+    pub(crate) fn and(&self, other: &Self) -> Self {
+        self.zip(other, Messages::and)
+    }
+
+    /// What two different servers say.
+    pub(crate) fn or(&self, other: &Self) -> Self {
+        self.zip(other, Messages::or)
+    }
+
+    #[inline]
+    fn zip(&self, other: &Self, join: impl Fn(&Messages, &Messages) -> Messages) -> Self {
+        let both = |a: &[Messages; 2], b: &[Messages; 2]| [join(&a[0], &b[0]), join(&a[1], &b[1])];
+        Self { sender: both(&self.sender, &other.sender), receiver: both(&self.receiver, &other.receiver) }
+    }
+
+    /// The messages that both ends call dead for the same reason.
+    pub(crate) fn dead(&self) -> Messages {
+        self.sender[0].and(&self.receiver[0]).or(&self.sender[1].and(&self.receiver[1]))
+    }
 }
 
 /// The sender's verdict.

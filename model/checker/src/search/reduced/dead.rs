@@ -3,68 +3,13 @@
 use foldhash::HashMap;
 use state_sets::sets::SetId;
 
-use super::sets::{Messages, Sets};
-use crate::state::{BITMAP_WORDS, MessageRef, NodeRef};
-use crate::system::{System, reduction};
-
-const ALL: Messages = state_sets::messages::Messages([u64::MAX; BITMAP_WORDS]);
+use super::sets::Sets;
+use crate::state::{MessageRef, NodeRef};
+use crate::system::System;
+use crate::system::reduction::{self, Verdicts};
 
 /// The cache of sets is emptied at this size. It fills again with what the search is working on.
 const CACHED_SETS_MAX: usize = 1 << 16;
-
-/// The messages that servers call dead, as their senders and as their receivers, for each reason of [`reduction`].
-#[derive(Clone, Copy, Default)]
-pub(super) struct Verdicts {
-    sender: [Messages; 2],
-    pub(super) receiver: [Messages; 2],
-}
-
-impl Verdicts {
-    const ALL: Self = Self { sender: [ALL; 2], receiver: [ALL; 2] };
-
-    /// Adds a server's verdicts on a message that it sends or receives.
-    fn ask(&mut self, node: NodeRef, message: MessageRef, compacts: bool) {
-        let me = node.replica.config().me;
-        let note = |sets: &mut [Messages; 2], says: reduction::Says| {
-            sets.iter_mut()
-                .zip(says)
-                .filter(|(_, dead)| *dead)
-                .for_each(|(set, _)| set.insert(message.0.index));
-        };
-        if message.from == me {
-            note(&mut self.sender, reduction::sender_says(&node, &message, compacts));
-        }
-        if message.to == me {
-            note(&mut self.receiver, reduction::receiver_says(&node, &message));
-        }
-    }
-
-    /// What two states of one server agree on.
-    fn and(&self, other: &Self) -> Self {
-        self.zip(other, Messages::and)
-    }
-
-    /// What two different servers say.
-    pub(super) fn or(&self, other: &Self) -> Self {
-        self.zip(other, Messages::or)
-    }
-
-    #[inline]
-    fn zip(&self, other: &Self, join: impl Fn(&Messages, &Messages) -> Messages) -> Self {
-        Self {
-            sender: [join(&self.sender[0], &other.sender[0]), join(&self.sender[1], &other.sender[1])],
-            receiver: [
-                join(&self.receiver[0], &other.receiver[0]),
-                join(&self.receiver[1], &other.receiver[1]),
-            ],
-        }
-    }
-
-    /// The messages that both ends call dead for the same reason.
-    pub(super) fn dead(&self) -> Messages {
-        self.sender[0].and(&self.receiver[0]).or(&self.sender[1].and(&self.receiver[1]))
-    }
-}
 
 /// Verdicts on the first `asked` messages.
 #[derive(Clone, Copy, Default)]

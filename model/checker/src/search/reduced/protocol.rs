@@ -6,15 +6,16 @@ use state_sets::hash::fingerprint;
 use state_sets::protocol::{PartId, Protocol, Step};
 use state_sets::sets::SetId;
 
-use super::dead::{DeadMessages, Verdicts};
+use super::dead::DeadMessages;
 use super::parts::{Parts, class};
-use super::sets::{LocalSet, Messages, Servers, Sets, StateSet, example};
+use super::sets::{LocalSet, Servers, Sets, StateSet, example};
 use super::ticks::Ticks;
 use crate::properties::probes;
 use crate::scope::SERVERS_MAX;
-use crate::state::{BITMAP_MESSAGES, GhostRef, MessageRef, MessageSet, NodeRef, Spent, State};
+use crate::state::{BITMAP_MESSAGES, GhostRef, MessageRef, MessageSet, Messages, NodeRef, Spent, State};
 use crate::step::Input;
 use crate::system::observer::Judged;
+use crate::system::reduction::Verdicts;
 use crate::system::{Action, System, reduction};
 
 /// A closure is given up at this size. Handlers that count something without bound would never end it.
