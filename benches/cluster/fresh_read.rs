@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use criterion::{BenchmarkId, Throughput};
 use leasehold_engine::state_machine::StateMachine;
-use leasehold_engine::wire::status::Standing;
+use leasehold_engine::wire::status::ServerRole;
 use leasehold_node::config::NodeConfig;
 use leasehold_node::data;
 use leasehold_node::exit::Failure;
@@ -78,7 +78,7 @@ fn start(lease_reads: bool) -> Result<(Handle, Arc<AtomicU64>), Failure> {
     loop {
         all[0].0.propose([]).wait().map_err(Failure::runtime)?;
         if let Some(leader) =
-            all.iter().find(|(node, _)| node.status().is_some_and(|it| it.role == Standing::Leading))
+            all.iter().find(|(node, _)| node.status().is_some_and(|it| it.role == ServerRole::Leading))
         {
             return Ok(leader.clone());
         }

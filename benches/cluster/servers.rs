@@ -7,7 +7,7 @@ use std::sync::{Mutex, MutexGuard, Once, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use leasehold_engine::wire::status::{Standing, Status};
+use leasehold_engine::wire::status::{ServerRole, Status};
 use leasehold_node::exit::{Exit, Failure};
 use leasehold_store::client::{Destination, poll_status};
 use leasehold_testbed::testbed::{LocalServers, free_addresses};
@@ -104,7 +104,7 @@ fn settled_leader(destination: &Destination) -> Result<u8, Failure> {
         let heard = poll_status(destination, TIMEOUT / 20).map_err(Failure::runtime)?;
         let statuses: Option<Vec<Status>> = heard.into_iter().map(|(_, status)| status).collect();
         if let Some(statuses) = statuses
-            && let Some(leader) = statuses.iter().find(|status| status.role == Standing::Leading)
+            && let Some(leader) = statuses.iter().find(|status| status.role == ServerRole::Leading)
             && statuses.iter().all(|status| (status.view, status.applied) == (leader.view, leader.applied))
         {
             return Ok(leader.server);

@@ -13,7 +13,7 @@ use clap::{Args, Subcommand};
 use leasehold::client::poll_group;
 use leasehold::config::NodeConfig;
 use leasehold::state_machine::NotASnapshot;
-use leasehold::status::Standing;
+use leasehold::status::ServerRole;
 use leasehold::{Client, Node, StateMachine, merged};
 use leasehold_node::exit::{Exit, Failure};
 use leasehold_testbed::testbed::LocalServers;
@@ -105,7 +105,7 @@ fn run_trial(trial: &Trial) -> Result<[f64; 3], Failure> {
             statuses
                 .into_iter()
                 .filter_map(|(_, status)| status)
-                .any(|status| status.role == Standing::Leading && status.server == home)
+                .any(|status| status.role == ServerRole::Leading && status.server == home)
         };
         while !leads() {
             if begun.elapsed() > LEADERS_WITHIN {

@@ -25,7 +25,7 @@ pub struct Told {
     /// The behaviour that replaces the rule.
     pub instead: &'static str,
     /// The property that is violated.
-    pub falls: &'static str,
+    pub violates: &'static str,
     /// Context needed to read the run.
     pub setting: &'static str,
 }
@@ -114,7 +114,7 @@ impl<S, V: Copy + PartialEq> System<S, V> {
 
     /// All properties, or the one that a variant violates: stateright finds the shortest run only if it has no other to look for.
     fn select<M: Model>(&self, mut all: Vec<Property<M>>) -> Vec<Property<M>> {
-        all.retain(|property| self.variant.is_none_or(|(_, told)| told.falls == property.name));
+        all.retain(|property| self.variant.is_none_or(|(_, told)| told.violates == property.name));
         all
     }
 }

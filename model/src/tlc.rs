@@ -214,7 +214,7 @@ pub fn configuration(scope: &Scope, variant: Variant, reductions: Reductions) ->
         }
     }
     text += "\nSPECIFICATION Spec\nINVARIANTS\n";
-    let wanted = PROPERTIES.iter().filter(|it| variant.falls().is_none_or(|falls| falls == it.name));
+    let wanted = PROPERTIES.iter().filter(|it| variant.violates().is_none_or(|violates| violates == it.name));
     for property in wanted.filter(|it| has_property(it.name)) {
         let _ = writeln!(text, "    {}", invariant(property.name));
     }

@@ -38,7 +38,7 @@ fn every_engine_finds_the_run_to_a_panic_and_to_an_unequal_batch() {
             let runs: Vec<_> = outcome.verdicts.iter().filter_map(|it| it.counterexample.as_ref()).collect();
             assert_eq!(
                 runs.iter().map(|run| run.property).collect::<Vec<_>>(),
-                [variant.falls.unwrap()],
+                [variant.violates.unwrap()],
                 "{engine:?}"
             );
             assert!(why::reason(runs[0]).contains(words), "{}", why::reason(runs[0]));

@@ -97,7 +97,7 @@ fn the_default_check_has_progress_in_each_of_its_scopes_where_a_variant_gets_stu
     for name in &listed {
         assert!(default.contains(name), "{name} is no scope of the default check");
     }
-    for variant in variants::catalog().filter(|it| it.falls == Some("recoverability")) {
+    for variant in variants::catalog().filter(|it| it.violates == Some("recoverability")) {
         assert!(listed.contains(&variant.scope) || !default.contains(&variant.scope), "{}", variant.name);
     }
 }

@@ -119,7 +119,7 @@ fn a_run_says_why_it_breaks_its_property() {
 #[test]
 fn every_property_has_words_of_its_own_for_why_it_falls() {
     for property in PROPERTIES {
-        let mut variants = variants::catalog().filter(|variant| variant.falls == Some(property.name));
+        let mut variants = variants::catalog().filter(|variant| variant.violates == Some(property.name));
         let variant = variants.next().unwrap_or_else(|| panic!("no variant breaks '{}'", property.name));
         let why = counterexample(variant.name).why;
         assert!(

@@ -25,10 +25,10 @@ fn a_check_without_refinement_has_a_scope_for_every_harmful_variant() {
     let checked: BTreeSet<_> = default.chain(harm_scopes()).map(|scope| scope.name).collect();
     for variant in variants::catalog().filter(|variant| variant.refused_by().is_some()) {
         match listed().get(variant.name) {
-            Some(&"-") => assert_eq!(variant.falls, Some(REFINEMENT), "{} does harm", variant.name),
+            Some(&"-") => assert_eq!(variant.violates, Some(REFINEMENT), "{} does harm", variant.name),
             Some(scope) => assert!(checked.contains(scope), "that check lacks the scope {scope}"),
             None => assert!(
-                checked.contains(variant.scope) && variant.falls != Some(REFINEMENT),
+                checked.contains(variant.scope) && variant.violates != Some(REFINEMENT),
                 "skip.txt must say where {} is found",
                 variant.name
             ),

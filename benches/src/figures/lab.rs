@@ -9,7 +9,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use leasehold::client::{Client, Destination, poll_status, successor};
-use leasehold::status::{Counters, Standing};
+use leasehold::status::{Counters, ServerRole};
 use leasehold_node::exit::Failure;
 use leasehold_testbed::load::{self, Load, Measured};
 use leasehold_testbed::testbed::LocalServers;
@@ -221,7 +221,7 @@ impl Stage<'_> {
     pub(super) fn leaders(&self) -> Vec<u8> {
         let heard = poll_status(self.destination, STATUS_TIMEOUT).unwrap_or_default();
         let statuses = heard.into_iter().filter_map(|(_, status)| status);
-        statuses.filter(|status| status.role == Standing::Leading).map(|status| status.server).collect()
+        statuses.filter(|status| status.role == ServerRole::Leading).map(|status| status.server).collect()
     }
 
     /// The leader, once there is one.

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use leasehold::client::{Client, Destination, StoreClient, poll_status};
 use leasehold::kv::{Action, Lifetime, Step};
-use leasehold::status::{Standing, Status};
+use leasehold::status::{ServerRole, Status};
 use leasehold::testbed::free_addresses;
 use leasehold_node::exit::Failure;
 use leasehold_testbed::load::{self, Load};
@@ -205,7 +205,7 @@ fn watch(
 }
 
 fn leader(destination: &Destination) -> Result<Status, Failure> {
-    await_status(destination, "nobody leads", |status| status.role == Standing::Leading)
+    await_status(destination, "nobody leads", |status| status.role == ServerRole::Leading)
 }
 
 /// The first status for which `is_it` holds. Only the servers that run are waited for, and those briefly.

@@ -20,7 +20,7 @@ use leasehold_engine::storage::wal::{
     self, Examination, Identity, LogError, SettingsError, examine, noted_trusts,
 };
 use leasehold_engine::support::error::{Error, ErrorKind};
-use leasehold_engine::wire::members::Foundation;
+use leasehold_engine::wire::members::InitialEpoch;
 use leasehold_engine::wire::settings::Settings;
 use spec::internal::apply::Trust;
 use spec::internal::lineage::are_apart;
@@ -139,10 +139,10 @@ impl Disk {
     fn start(
         &self,
         group: u16,
-        foundation: Option<&Foundation>,
+        initial_epoch: Option<&InitialEpoch>,
         founded: Option<&Content>,
     ) -> Option<(salvage::Disk<Payload>, Option<Content>)> {
-        let mut records = foundation.map_or_else(Vec::new, |it| it.records(self.server));
+        let mut records = initial_epoch.map_or_else(Vec::new, |it| it.records(self.server));
         records.extend(self.records_of(group));
         let snapshots = self.snapshots.iter().rev().filter(|(of, _)| *of == group);
         let contents = snapshots.filter_map(|(_, snapshot)| match snapshot {
@@ -250,29 +250,29 @@ impl Survivors {
         })
     }
 
-    /// Rebuilds a group's state in an empty machine. A group that was founded at run time needs its `foundation`.
+    /// Rebuilds a group's state in an empty machine. A group that was founded at run time needs its `initial_epoch`.
     ///
     /// # Errors
     /// If there is no usable state to start from.
     pub fn group<S: StateMachine>(
         &self,
         group: u16,
-        foundation: Option<&Foundation>,
+        initial_epoch: Option<&InitialEpoch>,
         machine: S,
     ) -> Result<Left<S>, RefoundError> {
-        self.rebuild(group, foundation, machine).map(|(left, _)| left)
+        self.rebuild(group, initial_epoch, machine).map(|(left, _)| left)
     }
 
     /// Like [`Self::group`]. Also returns whether the disks include one of every quorum that can have acknowledged an update.
     pub(crate) fn rebuild<S: StateMachine>(
         &self,
         group: u16,
-        foundation: Option<&Foundation>,
+        initial_epoch: Option<&InitialEpoch>,
         mut machine: S,
     ) -> Result<(Left<S>, bool), RefoundError> {
-        let founded = foundation.map(|foundation| checkpoint::founded(foundation, &machine));
+        let founded = initial_epoch.map(|initial_epoch| checkpoint::founded(initial_epoch, &machine));
         let (disks, contents): (Vec<_>, Vec<_>) =
-            self.disks.iter().filter_map(|disk| disk.start(group, foundation, founded.as_ref())).unzip();
+            self.disks.iter().filter_map(|disk| disk.start(group, initial_epoch, founded.as_ref())).unzip();
         let Settings { servers, phase2_quorum, sessions, .. } = self.settings;
         let founding =
             Founding { servers, phase2_quorum, sessions_max: sessions.try_into().unwrap_or(usize::MAX) };

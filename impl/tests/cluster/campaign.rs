@@ -2,7 +2,7 @@
 
 use crate::support::{Cluster, wait_until};
 use leasehold::node::Node;
-use leasehold::status::Standing;
+use leasehold::status::ServerRole;
 
 const LEASE_MS: u32 = 20_000;
 
@@ -11,7 +11,7 @@ fn start(lease_ms: u32) -> Cluster {
 }
 
 fn leads(node: &Node) -> bool {
-    node.status().unwrap().role == Standing::Leading
+    node.status().unwrap().role == ServerRole::Leading
 }
 
 #[test]

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use crate::support::{Cluster, Running, assert_there, connect, leasehold, put, wait_for, wait_until};
 use leasehold::client::{Client, Destination, poll_status};
-use leasehold::status::{Standing, Status};
+use leasehold::status::{ServerRole, Status};
 use leasehold::testbed::free_addresses;
 use rustix::process::{Pid, Signal, kill_process};
 
@@ -69,7 +69,7 @@ fn a_server_that_is_alive_twice_is_told_of_by_the_others_and_only_the_one_at_its
     let at_the_twin = Destination { servers: vec![listen.into()], ..cluster.destination() };
     let heard = poll_status(&at_the_twin, Duration::from_secs(5)).unwrap();
     let status = heard[0].1.clone().expect("it runs");
-    assert!(status.role != Standing::Leading && status.lease_remaining_ms.is_none(), "{status:?}");
+    assert!(status.role != ServerRole::Leading && status.lease_remaining_ms.is_none(), "{status:?}");
     (index..index + 20).for_each(|index| put(&client, index));
     cluster.await_equal();
     (0..index + 20).for_each(|index| assert_there(&client, index));

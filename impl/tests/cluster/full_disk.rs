@@ -4,7 +4,7 @@ use std::process::Command;
 
 use crate::support::{Cluster, PROGRAM, assert_there, put};
 use leasehold::client::{Client, Destination};
-use leasehold::status::Standing;
+use leasehold::status::ServerRole;
 use rustix::process::{Pid, Resource, Rlimit, prlimit};
 
 /// The log zero-fills 4 MiB ahead: the first fill fits, the second does not.
@@ -43,7 +43,7 @@ fn a_server_whose_disk_is_full_gives_up_leading_stays_observable_and_goes_on_whe
         client.store().put(format!("large{}", index % 3), vec![b'v'; 200_000]).wait().unwrap();
     }
     let status = cluster.await_status(full, |status| status.disk_full);
-    assert_eq!((status.role, status.lease_remaining_ms), (Standing::Follower, None));
+    assert_eq!((status.role, status.lease_remaining_ms), (ServerRole::Follower, None));
     (1..20).for_each(|index| put(&client, index));
     let aside = cluster.await_status(full, |status| status.disk_full);
     assert_eq!(aside.committed, status.committed, "it promises and learns nothing");

@@ -4,7 +4,7 @@ use std::fs;
 
 use leasehold::kv::Change;
 use leasehold::spec::ServerId;
-use leasehold_engine::wire::members::Foundation;
+use leasehold_engine::wire::members::InitialEpoch;
 
 use crate::support::{Cluster, Run, assert_there, leasehold, put, wait_until};
 
@@ -33,12 +33,12 @@ fn a_group_that_is_founded_with_the_names_of_two_lost_disks_gets_a_leader() {
     let mut cluster = Cluster::start();
     let client = cluster.client();
     put(&client, 0);
-    let foundation = Foundation::like(&client.members().wait().unwrap()).encode();
+    let initial_epoch = InitialEpoch::like(&client.members().wait().unwrap()).encode();
     for server in [1, 2] {
         replace_disk(&mut cluster, server);
         await_named(&cluster, server);
     }
-    client.propose(Change::Found { group: 1, foundation }.encode()).wait().unwrap();
+    client.propose(Change::Found { group: 1, initial_epoch }.encode()).wait().unwrap();
     client.in_group(1).members().wait().unwrap();
     await_well(&cluster);
 }

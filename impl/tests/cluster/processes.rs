@@ -6,7 +6,7 @@ use std::net::UdpSocket;
 use std::path::Path;
 
 use crate::support::{Cluster, Ran, Run, assert_there, joined, leasehold, put, wait_for, wait_until};
-use leasehold::status::Standing;
+use leasehold::status::ServerRole;
 use leasehold_engine::support::rng::Rng;
 
 #[needs::long]
@@ -247,7 +247,7 @@ fn without_a_quorum_the_status_says_that_writes_wait_and_shows_no_leader() {
     cluster.kill(others[1]);
     await_verdict(1, "no quorum: writes wait (2 of 3 servers down)");
     // The server remains leader and serves reads until its lease expires.
-    cluster.await_status(leader, |status| status.role != Standing::Leading);
+    cluster.await_status(leader, |status| status.role != ServerRole::Leading);
     let text = await_verdict(1, "no quorum: writes wait (2 of 3 servers down)");
     assert!(!text.contains("leading"), "{text}");
     let (code, json) = status(&["--json"]);

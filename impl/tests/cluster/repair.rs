@@ -11,7 +11,7 @@ use leasehold::ErrorKind;
 use leasehold::client::Client;
 use leasehold::kv::{Change, Store};
 use leasehold::node::Node;
-use leasehold::status::Standing;
+use leasehold::status::ServerRole;
 use leasehold_engine::storage::wal::{Examination, examine};
 
 const UPDATES: u32 = 50;
@@ -62,7 +62,7 @@ fn a_server_with_a_flipped_byte_in_its_log_votes_only_once_it_has_learnt_again_w
 
     // With no peer to learn from, the server does not stand for election.
     cluster.launch(0);
-    let alone = cluster.await_status(0, |status| status.role == Standing::Repairing);
+    let alone = cluster.await_status(0, |status| status.role == ServerRole::Repairing);
     sleep(Duration::from_secs(2));
     let later = cluster.await_status(0, |_| true);
     assert_eq!((later.role, later.view), (alone.role, alone.view));
@@ -71,7 +71,7 @@ fn a_server_with_a_flipped_byte_in_its_log_votes_only_once_it_has_learnt_again_w
     cluster.launch(1);
     let client = cluster.client();
     put(&client, UPDATES);
-    cluster.await_status(0, |status| status.role != Standing::Repairing);
+    cluster.await_status(0, |status| status.role != ServerRole::Repairing);
     cluster.launch(2);
     assert_all_there(&cluster, &client);
 
@@ -88,7 +88,7 @@ fn a_server_with_a_flipped_byte_in_its_log_votes_only_once_it_has_learnt_again_w
     (1..3).for_each(|server| cluster.kill(server));
     cluster.launch(0);
     let status = cluster.await_status(0, |_| true);
-    assert!(status.role != Standing::Repairing && status.committed.0 >= u64::from(UPDATES), "{status:?}");
+    assert!(status.role != ServerRole::Repairing && status.committed.0 >= u64::from(UPDATES), "{status:?}");
 }
 
 #[needs::long]
@@ -103,7 +103,7 @@ fn servers_whose_logs_are_damaged_in_different_places_repair_one_another() {
     put(&client, UPDATES);
     assert_all_there(&cluster, &client);
     for server in 0..3 {
-        cluster.await_status(server, |status| status.role != Standing::Repairing);
+        cluster.await_status(server, |status| status.role != ServerRole::Repairing);
     }
 }
 
@@ -114,12 +114,12 @@ fn where_all_servers_lost_the_same_they_wait_and_none_is_wrong() {
     (0..3).for_each(|server| _ = flip(&cluster, server, "v25"));
     (0..3).for_each(|server| cluster.launch(server));
     for server in 0..3 {
-        cluster.await_status(server, |status| status.role == Standing::Repairing);
+        cluster.await_status(server, |status| status.role == ServerRole::Repairing);
     }
     sleep(Duration::from_secs(2));
     for server in 0..3 {
         let status = cluster.await_status(server, |_| true);
-        assert_eq!(status.role, Standing::Repairing, "{status:?}");
+        assert_eq!(status.role, ServerRole::Repairing, "{status:?}");
         assert!(status.committed.0 < u64::from(UPDATES), "{status:?}");
     }
 }

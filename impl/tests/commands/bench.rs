@@ -16,7 +16,7 @@ use leasehold::client::feed::{Applied, Start, Watcher};
 use leasehold::config::NodeConfig;
 use leasehold::pending::wait;
 use leasehold::spec::{SessionId, Slot};
-use leasehold_engine::wire::client_message::{Answer, Ask, Request, Response};
+use leasehold_engine::wire::client_message::{Answer, Request, RequestKind, Response};
 use leasehold_node::config::{DEFAULT_CLUSTER, DEFAULT_DATAGRAM_BYTES};
 use leasehold_testbed::load::{self, Generator, KeyDistribution, Load, Traced};
 use leasehold_testbed::testbed::BenchDirectory;
@@ -44,7 +44,7 @@ fn answer(mut socket: Socket, stop: &AtomicBool, over: &AtomicBool) {
         for (group, body) in received.messages() {
             let Request { number, ask } = decode(body).unwrap();
             // A retry has the same number.
-            if matches!(ask, Ask::Update(_)) && updates.insert(number) {
+            if matches!(ask, RequestKind::Update(_)) && updates.insert(number) {
                 match updates.len() {
                     STALLED_UPDATE => thread::sleep(STALL),
                     UPDATES => stop.store(true, Ordering::Relaxed),
@@ -52,7 +52,7 @@ fn answer(mut socket: Socket, stop: &AtomicBool, over: &AtomicBool) {
                 }
             }
             let answer = match ask {
-                Ask::Open { nonce } => Answer::Opened(SessionId(Slot(nonce))),
+                RequestKind::Open { nonce } => Answer::Opened(SessionId(Slot(nonce))),
                 _ => Answer::Applied { slot: Slot(1), result: "".into() },
             };
             socket.send(received.from, group, &Response { number, answer });

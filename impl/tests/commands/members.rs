@@ -8,7 +8,7 @@ use leasehold::ErrorKind;
 use leasehold::config::NodeConfig;
 use leasehold::kv::{Question, Reply};
 use leasehold::spec::{ServerId, ServerSet};
-use leasehold::status::Standing;
+use leasehold::status::ServerRole;
 use leasehold_engine::wire::members::{Contacts, Members};
 
 const FOUNDERS: u8 = 3;
@@ -190,7 +190,9 @@ fn a_removed_server_says_when_it_may_go_and_clients_get_to_know_who_has_joined()
     cluster.tell_client_of(cluster.addresses());
     cluster.assert_says("members replace 2 3", 0, &["servers 0, 1, 3 now", "server 2 may be switched off"]);
     let removed = cluster.node(2);
-    wait_until("server 2 knows that it was removed", || removed.status().unwrap().role == Standing::Removed);
+    wait_until("server 2 knows that it was removed", || {
+        removed.status().unwrap().role == ServerRole::Removed
+    });
 
     // With an outdated configuration, the client learns of new members from the servers.
     cluster.tell_client_of(&cluster.addresses()[..3]);

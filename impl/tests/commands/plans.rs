@@ -11,7 +11,7 @@ use leasehold::admin::{self, Event, Options};
 use leasehold::client::Client;
 use leasehold::kv::Change;
 use leasehold::spec::{ServerId, ServerSet};
-use leasehold_engine::wire::members::{Contact, Foundation, Members};
+use leasehold_engine::wire::members::{Contact, InitialEpoch, Members};
 
 use crate::support::{Cluster, Run, leasehold, set, wait_until};
 
@@ -182,7 +182,7 @@ fn a_spread_over_a_group_that_is_being_removed_is_refused() {
 #[test]
 fn a_group_that_was_founded_while_one_of_its_servers_left_gets_no_keys() {
     let cluster = start(0, "");
-    let found = Change::Found { group: 1, foundation: Foundation::like(&members(&cluster, 0)).encode() };
+    let found = Change::Found { group: 1, initial_epoch: InitialEpoch::like(&members(&cluster, 0)).encode() };
     cluster.assert_says("members remove 2", 0, &["server 2 may be switched off"]);
     let refused = cluster.client().store().add_group(Some(set(&[1, 2]))).wait();
     assert_matches!(refused, Err(ref error) if error.kind() == ErrorKind::Refused);

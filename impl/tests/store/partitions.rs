@@ -56,7 +56,11 @@ fn keys_are_divided_among_the_groups_and_all_are_there_after_a_restart() {
         assert_eq!(store.change(put.clone()).wait().unwrap().1, Reply::Created);
         let other = (partition_of(&key, GROUPS) + 1) % GROUPS;
         let (_, reply) = client.in_group(other).propose(put.encode()).wait().unwrap();
-        assert_eq!(Reply::decode(&reply).unwrap(), Reply::Elsewhere { shards: GROUPS }, "a client that errs");
+        assert_eq!(
+            Reply::decode(&reply).unwrap(),
+            Reply::InOtherGroup { shards: GROUPS },
+            "a client that errs"
+        );
     }
     // A rolling restart, so that there is always a quorum.
     restart(&mut cluster);

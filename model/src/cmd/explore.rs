@@ -138,7 +138,7 @@ fn named(arguments: &Arguments) -> Result<World, Failure> {
         rules.scope(&scope_named(arguments.scope.as_deref().unwrap_or(default))?, arguments.no_reductions);
     skip(&mut scope, arguments)?;
     if let Some(property) =
-        rules.0.and_then(|description| description.falls).filter(|falls| !is_skipped(&scope, falls))
+        rules.0.and_then(|description| description.violates).filter(|violates| !is_skipped(&scope, violates))
     {
         eprintln!(
             "Searching {} for a state that violates '{}' …",

@@ -36,7 +36,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         });
         let variants = variants.iter().map(|(told, run)| {
             let steps = run.as_ref().map(Vec::len);
-            json!({"variant": told.name, "instead": told.instead, "falls": told.falls, "steps": steps})
+            json!({"variant": told.name, "instead": told.instead, "falls": told.violates, "steps": steps})
         });
         let (scopes, variants) = (scopes.collect::<Vec<_>>(), variants.collect::<Vec<_>>());
         print(&format!("{}\n", json!({"ok": holds, "scopes": scopes, "variants": variants})))?;
@@ -70,14 +70,14 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
 fn show(told: &Told, as_json: bool) -> Result<Exit, Failure> {
     let Some(run) = shortest_run(told) else { return Ok(Exit::Survived) };
     if as_json {
-        print(&format!("{}\n", json!({"variant": told.name, "falls": told.falls, "run": run})))?;
+        print(&format!("{}\n", json!({"variant": told.name, "falls": told.violates, "run": run})))?;
         return Ok(Exit::Violated);
     }
     let mut text = format!("Here {}.\n{}\n\n", told.instead, told.setting);
     for (number, step) in (1..).zip(&run) {
         let _ = writeln!(text, "{number:>3}. {step}");
     }
-    let _ = writeln!(text, "\nThis property is violated after {} steps: {}.", run.len(), told.falls);
+    let _ = writeln!(text, "\nThis property is violated after {} steps: {}.", run.len(), told.violates);
     print(&text)?;
     Ok(Exit::Violated)
 }

@@ -46,7 +46,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         }
     }
     let program = program();
-    let bugs = variants::catalog().filter(|variant| variant.falls.is_some()).count();
+    let bugs = variants::catalog().filter(|variant| variant.violates.is_some()).count();
     print(&format!("\nAll {bugs} bugs, and this tour in a browser: {program} explore\n"))?;
     Ok(Exit::Done)
 }
@@ -66,10 +66,10 @@ fn tell(stop: &Stop, explained: &mut BTreeSet<String>) -> Result<(), Failure> {
     print(&format!("\n{}\n\n", wrapped(stop.question)))?;
     enter("Press Enter to see what would happen");
     print(&steps(&world, &run, turn..run.len() - 1))?;
-    let Some(falls) = variants::find(stop.variant).and_then(|variant| variant.falls) else {
+    let Some(violates) = variants::find(stop.variant).and_then(|variant| variant.violates) else {
         return print(&format!("\n{}\n", wrapped(stop.answer)));
     };
-    let because = sentence(&why(&world.system, falls, &run));
+    let because = sentence(&why(&world.system, violates, &run));
     print(&format!("\n{}\n\n{}\n", wrapped(&because), wrapped(stop.answer)))?;
     print(&format!("\nTry it yourself: {} explore --variant {}\n\n", program(), stop.variant))
 }

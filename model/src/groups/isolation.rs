@@ -23,11 +23,11 @@ pub(super) enum Variant {
 const fn told(
     name: &'static str,
     variant: Variant,
-    falls: &'static str,
+    violates: &'static str,
     instead: &'static str,
 ) -> (Variant, Told) {
     const SETTING: &str = "Clients 0 and 1 send transactions over both groups, and client 2 pipelines.";
-    (variant, Told { name, instead, falls, setting: SETTING })
+    (variant, Told { name, instead, violates, setting: SETTING })
 }
 
 pub(super) const VARIANTS: [(Variant, Told); 4] = [

@@ -23,12 +23,12 @@ pub(super) enum Variant {
 const fn told(
     name: &'static str,
     variant: Variant,
-    falls: &'static str,
+    violates: &'static str,
     instead: &'static str,
 ) -> (Variant, Told) {
     const SETTING: &str =
         "Groups 0 and 1 run on the old server, and a command replaces it with a new server.";
-    (variant, Told { name, instead, falls, setting: SETTING })
+    (variant, Told { name, instead, violates, setting: SETTING })
 }
 
 pub(super) const VARIANTS: [(Variant, Told); 5] = [

@@ -24,11 +24,11 @@ pub enum Variant {
 const fn told(
     name: &'static str,
     variant: Variant,
-    falls: &'static str,
+    violates: &'static str,
     instead: &'static str,
 ) -> (Variant, Told) {
     const SETTING: &str = "A client sends command 1 to group 0 and command 2 to group 1; another one sends command 3 to group 0 once 2 was answered.";
-    (variant, Told { name, instead, falls, setting: SETTING })
+    (variant, Told { name, instead, violates, setting: SETTING })
 }
 
 pub const VARIANTS: [(Variant, Told); 4] = [
@@ -314,7 +314,7 @@ impl Model for System {
         ];
         // stateright finds the shortest run only if it has no other property to look for.
         if let Some((_, told)) = self.variant {
-            return always.into_iter().filter(|property| property.name == told.falls).collect();
+            return always.into_iter().filter(|property| property.name == told.violates).collect();
         }
         let probe = Property::sometimes(PROBE, |_: &Self, state: &State| {
             let gives_up = |log: &Vec<Entry>| log.iter().any(|entry| matches!(entry, Entry::GiveUp(_)));

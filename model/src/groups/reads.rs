@@ -29,11 +29,11 @@ pub(super) enum Variant {
 const fn told(
     name: &'static str,
     variant: Variant,
-    falls: &'static str,
+    violates: &'static str,
     instead: &'static str,
 ) -> (Variant, Told) {
     const SETTING: &str = "Keys a and b are in groups 0 and 1, and absent at first; a client reads both.";
-    (variant, Told { name, instead, falls, setting: SETTING })
+    (variant, Told { name, instead, violates, setting: SETTING })
 }
 
 pub(super) const VARIANTS: [(Variant, Told); 10] = [

@@ -24,11 +24,11 @@ pub(super) enum Variant {
 const fn told(
     name: &'static str,
     variant: Variant,
-    falls: &'static str,
+    violates: &'static str,
     instead: &'static str,
 ) -> (Variant, Told) {
     const SETTING: &str = "Group 0 has keys a and b, which are in different partitions.";
-    (variant, Told { name, instead, falls, setting: SETTING })
+    (variant, Told { name, instead, violates, setting: SETTING })
 }
 
 pub(super) const VARIANTS: [(Variant, Told); 5] = [

@@ -23,12 +23,12 @@ pub(super) enum Variant {
 const fn told(
     name: &'static str,
     variant: Variant,
-    falls: &'static str,
+    violates: &'static str,
     instead: &'static str,
 ) -> (Variant, Told) {
     const SETTING: &str =
         "The key is absent, and belongs to group 1. The logs of groups 0, 1 and 2 have 2, 5 and 0 slots.";
-    (variant, Told { name, instead, falls, setting: SETTING })
+    (variant, Told { name, instead, violates, setting: SETTING })
 }
 
 pub(super) const VARIANTS: [(Variant, Told); 6] = [

@@ -30,12 +30,12 @@ pub enum Variant {
 const fn told(
     name: &'static str,
     variant: Variant,
-    falls: &'static str,
+    violates: &'static str,
     instead: &'static str,
 ) -> (Variant, Told) {
     const SETTING: &str =
         "Keys a and b are in groups 0 and 1; the transaction takes 1 from a and adds it to b.";
-    (variant, Told { name, instead, falls, setting: SETTING })
+    (variant, Told { name, instead, violates, setting: SETTING })
 }
 
 pub const VARIANTS: [(Variant, Told); 9] = [
@@ -500,7 +500,7 @@ impl Model for System {
         ];
         // stateright finds the shortest run only if it has no other property to look for.
         if let Some((_, told)) = self.variant {
-            return always.into_iter().filter(|property| property.name == told.falls).collect();
+            return always.into_iter().filter(|property| property.name == told.violates).collect();
         }
         let probes = [
             Property::sometimes(PROBES[0], |_: &Self, state: &State| state.seen.contains(&0)),

@@ -32,9 +32,9 @@ pub struct Trial {
 impl Trial {
     /// The expected violation; for a control, the first violation.
     pub fn fell(&self) -> Option<&Verdict> {
-        let falls = |verdict: &&Verdict| verdict.counterexample.is_some();
-        let expected = |verdict: &&Verdict| self.description.falls.is_none_or(|name| name == verdict.name);
-        self.outcome.verdicts.iter().filter(expected).find(falls)
+        let violates = |verdict: &&Verdict| verdict.counterexample.is_some();
+        let expected = |verdict: &&Verdict| self.description.violates.is_none_or(|name| name == verdict.name);
+        self.outcome.verdicts.iter().filter(expected).find(violates)
     }
 
     /// Other properties violated during the search.
@@ -56,7 +56,7 @@ impl Trial {
 
     /// The exit code: done if the variant failed or survived as expected.
     pub fn exit(&self) -> Exit {
-        let control = self.description.falls.is_none();
+        let control = self.description.violates.is_none();
         match self.fell() {
             Some(_) if control => Exit::Survived,
             Some(_) if !self.as_the_machine_says() => Exit::Survived,
@@ -141,8 +141,8 @@ pub fn json(trials: &[Trial]) -> Value {
             "source": description.source,
             "rule": description.rule,
             "scope": description.scope,
-            "control": description.falls.is_none(),
-            "expected": description.falls,
+            "control": description.violates.is_none(),
+            "expected": description.violates,
             "fell": trial.fell().map(|verdict| verdict.name),
             "steps": trial.steps(),
             "distinct": outcome.distinct,
@@ -220,7 +220,7 @@ pub fn details(trials: &[Trial]) -> String {
 }
 
 fn verdict(trial: &Trial) -> &'static str {
-    match (trial.exit(), trial.fell(), trial.description.falls) {
+    match (trial.exit(), trial.fell(), trial.description.violates) {
         (Exit::Done, Some(verdict), _) => called(verdict.name),
         (Exit::Done, None, _) => "nothing, as expected",
         (Exit::Incomplete, ..) => "INCOMPLETE",
@@ -233,8 +233,8 @@ fn verdict(trial: &Trial) -> &'static str {
 pub fn conclusion(trials: &[Trial], program: &str) -> String {
     let mut text = String::new();
     for trial in trials {
-        let Description { name, deviation, falls, harmless, .. } = trial.description;
-        match (trial.exit(), falls, harmless) {
+        let Description { name, deviation, violates, harmless, .. } = trial.description;
+        match (trial.exit(), violates, harmless) {
             (Exit::Done, None, Some(why)) => text += &format!("{name} ({deviation}) is harmless: {why}.\n"),
             (Exit::Done | Exit::Incomplete, ..) => {}
             (_, Some(_), _) if trial.fell().is_some() => {
@@ -243,10 +243,10 @@ pub fn conclusion(trials: &[Trial], program: &str) -> String {
                     "{name} ({deviation}) does NOT fail refinement as its description says: {expected}.\n"
                 );
             }
-            (_, Some(falls), _) => {
-                let falls = called(falls);
+            (_, Some(violates), _) => {
+                let violates = called(violates);
                 text += &format!(
-                    "{name} ({deviation}) was NOT FOUND: '{falls}' holds in every state of its scope.\n"
+                    "{name} ({deviation}) was NOT FOUND: '{violates}' holds in every state of its scope.\n"
                 );
             }
             (_, None, _) => {
@@ -258,7 +258,7 @@ pub fn conclusion(trials: &[Trial], program: &str) -> String {
     }
     let done = |trial: &&Trial| trial.exit() == Exit::Done;
     let (controls, others): (Vec<_>, Vec<_>) =
-        trials.iter().partition(|trial| trial.description.falls.is_none());
+        trials.iter().partition(|trial| trial.description.violates.is_none());
     text += &format!(
         "{} of {} faulty variants violate their property; {} of {} harmless controls violate none.\n",
         others.iter().copied().filter(done).count(),

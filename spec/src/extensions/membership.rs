@@ -42,7 +42,7 @@ pub fn change_of_disks(rules: &impl Rules, replica: &Replica<impl Value, impl Ru
 }
 
 /// Whether a server's epoch names the disk that the server runs on. Its earlier disks were then lost before that change was written,
-/// and know no slot after it. So they took no part in a group that such a slot founds, whichever disk the foundation names.
+/// and know no slot after it. So they took no part in a group that such a slot founds, whichever disk its first epoch names.
 pub fn names_own_disk<V, R>(replica: &Replica<V, R>) -> bool {
     replica.epoch.membership.disk_of(replica.config.me) == replica.durable.incarnation
 }

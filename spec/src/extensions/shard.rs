@@ -102,7 +102,7 @@ impl<K: Ord, W> Part<K, W> {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Denial {
     /// The partition is another group's.
-    Elsewhere,
+    InOtherGroup,
     /// This transaction has to end first.
     Locked(TransactionId),
     /// The transaction was given up.
@@ -188,7 +188,7 @@ impl<K: Ord, W> Shard<K, W> {
     fn admit(&self, partition: Partition, is_locked: impl Fn(&Part<K, W>) -> bool) -> Result<(), Denial> {
         match self.prepared.iter().find(|(_, part)| is_locked(part)) {
             Some((&id, _)) => Err(Denial::Locked(id)),
-            None if self.owner(partition) != self.group => Err(Denial::Elsewhere),
+            None if self.owner(partition) != self.group => Err(Denial::InOtherGroup),
             None => Ok(()),
         }
     }
@@ -230,7 +230,7 @@ impl<K: Ord, W> Shard<K, W> {
             self.group != DIRECTORY || self.owner(*partition) == way.from
         };
         if !part.keys.keys().all(is_here) || !part.moves.iter().all(begins) {
-            return Err(Denial::Elsewhere);
+            return Err(Denial::InOtherGroup);
         }
         let all = self.prepared.entry(id).or_default();
         for (partition, keys) in part.keys {
@@ -332,7 +332,10 @@ mod tests {
         shard.prepare(ID, about('a', 1)).unwrap();
         assert_eq!(shard.may_change(1, &'a'), Err(Denial::Locked(ID)));
         assert_eq!(shard.may_read(1, &'a'), Err(Denial::Locked(ID)));
-        assert_eq!((shard.may_change(1, &'b'), shard.may_change(0, &'b')), (Ok(()), Err(Denial::Elsewhere)));
+        assert_eq!(
+            (shard.may_change(1, &'b'), shard.may_change(0, &'b')),
+            (Ok(()), Err(Denial::InOtherGroup))
+        );
         assert_eq!(shard.prepare(LATER, about('a', 1)), Err(Denial::Locked(ID)));
         shard.prepare(LATER, about('b', 1)).unwrap();
         assert_eq!(shard.finish(ID, true).unwrap().work, [('a', 1)]);
@@ -381,7 +384,7 @@ mod tests {
         assert_eq!((admitting(&shards), shards[0].owner(4)), ([2].into(), 2));
         assert_eq!(
             shards[0].begin(LATER.slot, moving(4, 1, 0)),
-            Err(Denial::Elsewhere),
+            Err(Denial::InOtherGroup),
             "it is not there any more"
         );
     }

@@ -10,7 +10,7 @@ use leasehold::Error;
 use leasehold::client::feed::{Start, Watcher};
 use leasehold::client::{Client, Destination, poll_status};
 use leasehold::pending::{Pending, wait};
-use leasehold::status::Standing;
+use leasehold::status::ServerRole;
 use leasehold::testbed::free_addresses;
 use leasehold_engine::wire::members::{Contact, Contacts};
 use leasehold_node::exit::Failure;
@@ -152,7 +152,7 @@ fn load_of(work: &Work) -> Load {
 fn fail_leader(kind: Kind, servers: &mut LocalServers, destination: &Destination) -> Result<(), Failure> {
     let heard = poll_status(destination, STATUS_TIMEOUT).map_err(Failure::runtime)?;
     let leads = |status: &Option<_>| {
-        status.as_ref().is_some_and(|status: &leasehold::status::Status| status.role == Standing::Leading)
+        status.as_ref().is_some_and(|status: &leasehold::status::Status| status.role == ServerRole::Leading)
     };
     let leader = heard.iter().position(|(_, status)| leads(status));
     let leader = leader.and_then(|index| u8::try_from(index).ok());

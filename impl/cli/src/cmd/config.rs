@@ -40,7 +40,7 @@ pub(crate) struct Arguments {
     /// The configuration file
     #[arg(required_unless_present = "config")]
     file: Option<PathBuf>,
-    /// The same, as the other commands take it
+    /// The configuration file, named as the other commands name it
     #[arg(long, value_name = "FILE", conflicts_with = "file")]
     config: Option<PathBuf>,
     /// Print one JSON object

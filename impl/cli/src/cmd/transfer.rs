@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use leasehold_engine::support::error::ErrorKind;
 use leasehold_engine::wire::client_message::Settings;
-use leasehold_engine::wire::status::{Standing, Status};
+use leasehold_engine::wire::status::{ServerRole, Status};
 use leasehold_node::exit::{Exit, Failure, print};
 use leasehold_store::client::{Client, Destination, poll_group, successor};
 use serde_json::json;
@@ -215,7 +215,7 @@ fn await_leader(
     let mut latest = None;
     for heard in surveys(destination, group, begun, timeout) {
         // The highest view wins: an old leader may not know yet that it was replaced.
-        let leading = heard?.into_iter().filter(|status| status.role == Standing::Leading);
+        let leading = heard?.into_iter().filter(|status| status.role == ServerRole::Leading);
         latest = leading.map(|status| (status.view, ServerId(status.server))).chain(latest).max();
         if latest.is_some_and(|(_, leader)| leader == to) {
             break;

@@ -14,7 +14,7 @@ use crate::state_machine::StateMachine;
 use crate::storage::Storage;
 use crate::telemetry::{GroupReport, Histogram, Report, STALLED_AFTER, Telemetry};
 use crate::wire::paths::Paths;
-use crate::wire::status::{Counters, RecoveryProgress, Standing, Status, Verdict};
+use crate::wire::status::{Counters, RecoveryProgress, ServerRole, Status, Verdict};
 
 /// A server's parts, at one moment.
 pub(crate) struct Reporter<'a, D, N, S> {
@@ -34,11 +34,11 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
         let groups = u16::try_from(self.groups.count()).unwrap_or(u16::MAX);
         let status = Status::of(replica, self.now, self.setup.generation, self.counters(), groups);
         let membership = &replica.epoch().membership;
-        let is_isolated = status.role == Standing::Leading
+        let is_isolated = status.role == ServerRole::Leading
             && status.lease_remaining_ms.is_none()
             && self.peers.hears_fewer_than(membership.phase2_quorum, membership.voters, self.now);
         Some(Status {
-            role: if is_isolated { Standing::Isolated } else { status.role },
+            role: if is_isolated { ServerRole::Isolated } else { status.role },
             applied: host.applied(replica),
             disk_full: self.is_disk_full,
             clocks_apart: self.peers.clocks_apart(),

@@ -30,7 +30,7 @@ pub trait Extension {
     }
 
     /// With one machine per group: the groups that should exist in addition to the configured ones, numbered after them. Each is
-    /// an encoded [`Foundation`](crate::wire::members::Foundation), which names its servers. Only one machine may return any, and its
+    /// an encoded [`InitialEpoch`](crate::wire::members::InitialEpoch), which names its servers. Only one machine may return any, and its
     /// group must be on every server.
     fn founded_groups(&self) -> &[Vec<u8>] {
         &[]

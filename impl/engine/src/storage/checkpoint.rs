@@ -8,7 +8,7 @@ use super::snapshot::{Content, Verified};
 use crate::handlers::payload::Payload;
 use crate::state_machine::StateMachine;
 use crate::support::panic_context::PanicContext;
-use crate::wire::members::Foundation;
+use crate::wire::members::InitialEpoch;
 
 /// The state to keep from the records before a snapshot's record: incarnations, views, terms, missing slots, and the votes and
 /// chosen values above the snapshot.
@@ -17,8 +17,8 @@ pub fn checkpoint(durable: &Durable<Payload>, slot: Slot) -> Vec<Record<Payload>
 }
 
 /// The initial snapshot of a group founded at run time, with an empty state machine.
-pub fn founded(foundation: &Foundation, machine: &impl StateMachine) -> Content {
-    let (protocol, state) = (foundation.snapshot(), machine.snapshot().unwrap_or_default().into());
+pub fn founded(initial_epoch: &InitialEpoch, machine: &impl StateMachine) -> Content {
+    let (protocol, state) = (initial_epoch.snapshot(), machine.snapshot().unwrap_or_default().into());
     Content { protocol, state, ..Content::default() }
 }
 

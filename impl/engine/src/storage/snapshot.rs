@@ -13,7 +13,7 @@ use thiserror::Error;
 
 use crate::handlers::payload::Payload;
 use crate::storage::identity::Identity;
-use crate::wire::client_message::Edition;
+use crate::wire::client_message::SnapshotId;
 pub use stream::Body;
 pub(crate) use stream::{State, Verified};
 
@@ -98,11 +98,11 @@ pub enum Unusable {
 /// The header of a snapshot's file.
 #[must_use]
 pub fn header(identity: Identity, group: u16, slot: Slot, body: &[u8]) -> [u8; HEADER_BYTES] {
-    header_of(identity, group, Edition { slot, bytes: body.len() as u64, checksum: crc32c::crc32c(body) })
+    header_of(identity, group, SnapshotId { slot, bytes: body.len() as u64, checksum: crc32c::crc32c(body) })
 }
 
 /// The header for a body with this slot, length and checksum.
-pub(crate) fn header_of(identity: Identity, group: u16, body: Edition) -> [u8; HEADER_BYTES] {
+pub(crate) fn header_of(identity: Identity, group: u16, body: SnapshotId) -> [u8; HEADER_BYTES] {
     let mut bytes = [0; HEADER_BYTES];
     bytes[..8].copy_from_slice(&MAGIC);
     bytes[8..12].copy_from_slice(&VERSION.to_le_bytes());
@@ -137,7 +137,7 @@ pub(crate) fn read_header(
     slot: Slot,
     head: &[u8],
     found: u64,
-) -> Result<Edition, Unusable> {
+) -> Result<SnapshotId, Unusable> {
     let Some(head) = head.first_chunk::<HEADER_BYTES>() else {
         return Err(Unusable::Length { found, expected: HEADER_BYTES as u64 });
     };
@@ -154,7 +154,7 @@ pub(crate) fn read_header(
     if found != expected {
         return Err(Unusable::Length { found, expected });
     }
-    let body = Edition { slot, bytes, checksum: number_at(56) };
+    let body = SnapshotId { slot, bytes, checksum: number_at(56) };
     if *head != header_of(identity, group, body) {
         return Err(Unusable::Foreign(format!("not group {group} of {identity} at slot {slot}")));
     }

@@ -9,7 +9,7 @@ use spec::{LocalTime, SERVERS_MAX, ServerId, ServerSet, Slot, Span, View};
 
 use super::drops::Reason;
 use crate::support::clock::{Pace, to_millis};
-use crate::wire::status::{Health, RecoveryProgress, Stage, Standing, Verdict};
+use crate::wire::status::{Health, RecoveryProgress, ServerRole, Stage, Verdict};
 
 /// Number of events retained; older ones are evicted.
 pub const EVENTS_MAX: usize = 1024;
@@ -31,7 +31,7 @@ pub enum Event {
     /// The server's role changed.
     Role {
         /// The new role.
-        standing: Standing,
+        standing: ServerRole,
         /// The view that it is a candidate for, or else the one that it has promised.
         view: View,
     },

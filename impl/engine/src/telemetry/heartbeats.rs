@@ -9,7 +9,7 @@ use spec::{LocalTime, ServerId, Slot, Span};
 use crate::support::clock::{Pace, Rates, Reached, Sample, millis};
 use crate::wire::generation::Generation;
 use crate::wire::heartbeat::{Echo, Heartbeat};
-use crate::wire::status::{Standing, Status};
+use crate::wire::status::{ServerRole, Status};
 
 pub(crate) const HEARTBEAT_INTERVAL: Span = millis(250);
 /// A peer that is not heard for this long counts as silent.
@@ -54,7 +54,7 @@ impl PeerReport {
 
 /// Whether a server's last status announced its shutdown.
 fn has_stopped(status: Option<&Status>) -> bool {
-    status.is_some_and(|status| status.role == Standing::Stopped)
+    status.is_some_and(|status| status.role == ServerRole::Stopped)
 }
 
 /// A peer's status and link quality, derived from its heartbeats.
@@ -222,7 +222,7 @@ mod tests {
     fn status(boots: u64, committed: u64) -> Status {
         let mut status = crate::telemetry::sample::status();
         (status.boots, status.committed) = (boots, Slot(committed));
-        (status.role, status.view, status.counters) = (Standing::Follower, View::NONE, Counters::default());
+        (status.role, status.view, status.counters) = (ServerRole::Follower, View::NONE, Counters::default());
         status
     }
 
@@ -286,7 +286,7 @@ mod tests {
         let (own, mut peer) = begun();
         own.receive(&mut peer, heartbeat(1), LocalTime(0));
         assert_eq!(peer.change(LocalTime(0)), Some(true));
-        let last = Status { role: Standing::Stopped, ..status(1, 3) };
+        let last = Status { role: ServerRole::Stopped, ..status(1, 3) };
         own.receive(&mut peer, Heartbeat { status: last, ..heartbeat(3) }, LocalTime(0));
         own.receive(&mut peer, heartbeat(2), LocalTime(0)); // Late: it changes nothing.
         assert_eq!((peer.change(LocalTime(0)), peer.has_stopped()), (Some(false), true));

@@ -11,7 +11,7 @@ use super::events::{EVENTS_MAX, Events, LoggedEvent};
 use super::report::{Report, STALLED_AFTER};
 use crate::support::clock::millis;
 use crate::wire::paths::Paths;
-use crate::wire::status::Standing;
+use crate::wire::status::ServerRole;
 
 /// The front ends' timeouts allow for a fail-over with this election timeout, which may take so many of them.
 const USUAL_ELECTION_TIMEOUT: Span = millis(250);
@@ -118,7 +118,7 @@ impl LatestReport {
             let me = ServerId(status.server);
             groups.iter_mut().for_each(|group| _ = group.leader.take_if(|it| *it == me));
             for status in groups.iter_mut().filter_map(|group| group.status.as_mut()).chain([status]) {
-                (status.role, status.lease_remaining_ms) = (Standing::Stopped, None);
+                (status.role, status.lease_remaining_ms) = (ServerRole::Stopped, None);
             }
         }
         self.changed.notify_all();

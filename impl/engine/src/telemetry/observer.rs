@@ -11,7 +11,7 @@ use super::histogram::Histogram;
 use super::history::{Done, History, Work};
 use crate::handlers::Replica;
 use crate::support::clock::millis;
-use crate::wire::status::{Health, RecoveryProgress, Standing, Verdict};
+use crate::wire::status::{Health, RecoveryProgress, ServerRole, Verdict};
 
 /// A sync that takes longer is slow.
 const SLOW_SYNC: Span = millis(100);
@@ -34,7 +34,7 @@ pub(crate) struct Telemetry {
     events: Events,
     event_counts: EventCounts,
     syncs: Histogram,
-    standing: Option<Standing>,
+    standing: Option<ServerRole>,
     view: View,
     recovery: Option<RecoveryProgress>,
     /// The end of the lease that it holds, and its view.
@@ -122,7 +122,7 @@ impl Telemetry {
     /// Notes a replica's current role, view and lease.
     pub(crate) fn note_replica(&mut self, replica: &Replica, now: LocalTime) {
         let (view, attempted) = (replica.durable().promised, replica.durable().attempted);
-        self.note_role(Standing::of(replica), view, attempted, now);
+        self.note_role(ServerRole::of(replica), view, attempted, now);
         self.note_lease(replica.lease_remaining(now).map(|left| (view, now + left)), now);
     }
 
@@ -133,23 +133,23 @@ impl Telemetry {
         }
     }
 
-    fn note_role(&mut self, standing: Standing, view: View, attempted: View, now: LocalTime) {
+    fn note_role(&mut self, standing: ServerRole, view: View, attempted: View, now: LocalTime) {
         let before = self.standing.replace(standing);
         if view > self.view {
             self.event_counts.view_changes += u64::from(before.is_some());
             self.view = view;
             // Its own views are reported with its role.
-            if before.is_some() && standing == Standing::Follower {
+            if before.is_some() && standing == ServerRole::Follower {
                 self.note(Event::View(view), now);
             }
         }
         if before == Some(standing) {
             return;
         }
-        self.event_counts.elections += u64::from(standing == Standing::Preparing);
-        self.event_counts.elections_won += u64::from(standing == Standing::Leading);
+        self.event_counts.elections += u64::from(standing == ServerRole::Preparing);
+        self.event_counts.elections_won += u64::from(standing == ServerRole::Leading);
         // A candidate does not promise its own view until that view is durable.
-        let view = if standing == Standing::Preparing { attempted } else { view };
+        let view = if standing == ServerRole::Preparing { attempted } else { view };
         self.note(Event::Role { standing, view }, now);
     }
 

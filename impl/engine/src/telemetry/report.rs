@@ -10,7 +10,7 @@ use super::heartbeats::PeerReport;
 use super::histogram::Histogram;
 use super::history::Work;
 use crate::support::clock::millis;
-use crate::wire::status::{Standing, Status, Verdict};
+use crate::wire::status::{ServerRole, Status, Verdict};
 
 /// A server that has not reported for this long, or whose sync has not ended, is stalled.
 pub const STALLED_AFTER: Span = millis(2_000);
@@ -125,7 +125,7 @@ pub(crate) fn verdict(status: &Status, groups: &[GroupReport], stalled: Option<S
     if stalled.is_some() {
         return Verdict::OF_STALLED;
     }
-    if status.role == Standing::Removed && !groups.iter().any(|group| group.is_member) {
+    if status.role == ServerRole::Removed && !groups.iter().any(|group| group.is_member) {
         return Verdict::OF_REMOVED;
     }
     Verdict::of_groups(groups.iter().map(|group| (group.group, group.verdict)))
@@ -163,7 +163,7 @@ mod tests {
     #[test]
     fn a_server_that_has_left_the_first_group_judges_the_cluster_until_it_has_left_all() {
         let mut report = report();
-        report.status.role = Standing::Removed;
+        report.status.role = ServerRole::Removed;
         assert_eq!(report.verdict().health(), Health::Impaired);
         report.groups[0].is_member = false;
         assert_eq!(

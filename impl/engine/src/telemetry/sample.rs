@@ -7,7 +7,7 @@ use spec::{Membership, ServerId, Slot, Span, View};
 
 use super::{Drops, EventCounts, GroupReport, Histogram, PeerReport, Report, Work};
 use crate::support::clock::{Pace, Rates, millis};
-use crate::wire::status::{Counters, Standing, Status, Verdict};
+use crate::wire::status::{Counters, ServerRole, Status, Verdict};
 
 /// A leader's status.
 pub fn status() -> Status {
@@ -16,7 +16,7 @@ pub fn status() -> Status {
         incarnation: 0,
         boots: 3,
         recovery: None,
-        role: Standing::Leading,
+        role: ServerRole::Leading,
         view: View::new(7, ServerId(0)),
         committed: Slot(120),
         applied: Slot(119),
@@ -42,7 +42,12 @@ pub fn report() -> Report {
         round_trip: heard.map(|_| Span(1_500_000)),
         clock: heard.map(|_| Rates { least_ppm: -20, most_ppm: 30 }),
         clock_apart: heard.is_none().then_some(Pace::Faster),
-        status: heard.map(|_| Status { server, committed: Slot(100), role: Standing::Follower, ..status() }),
+        status: heard.map(|_| Status {
+            server,
+            committed: Slot(100),
+            role: ServerRole::Follower,
+            ..status()
+        }),
     };
     let peers = vec![peer(1, Some(millis(20))), peer(2, None)];
     let group = GroupReport {

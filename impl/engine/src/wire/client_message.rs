@@ -22,9 +22,9 @@ pub const GROUP: u16 = 0;
 pub const USE_MERGED_CLIENT: &str =
     "this cluster merges its groups: use `merged::Client`. Nothing was changed";
 
-/// Identifies a snapshot. Servers with the same state have the same edition.
+/// Identifies a snapshot. Servers with equal states give their snapshots equal ids.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Edition {
+pub struct SnapshotId {
     /// The last slot that the snapshot covers.
     pub slot: Slot,
     /// The snapshot's length.
@@ -35,11 +35,11 @@ pub struct Edition {
 
 /// Requests one window of a snapshot's bytes, starting at an offset.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct SnapshotAsk {
+pub struct SnapshotRequest {
     /// The lowest acceptable slot.
     pub least: Slot,
     /// The snapshot being fetched; `None` before the first piece. A different snapshot is sent from its beginning.
-    pub edition: Option<Edition>,
+    pub snapshot_id: Option<SnapshotId>,
     /// How many of its bytes the sender has.
     pub offset: u64,
 }
@@ -48,7 +48,7 @@ pub struct SnapshotAsk {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SnapshotPiece {
     /// The snapshot.
-    pub edition: Edition,
+    pub snapshot_id: SnapshotId,
     /// The offset of these bytes in the snapshot.
     pub offset: u64,
     /// The bytes.
@@ -61,12 +61,12 @@ pub struct Request {
     /// The client's request number, echoed in the response.
     pub number: u64,
     /// The requested operation.
-    pub ask: Ask,
+    pub ask: RequestKind,
 }
 
 /// An operation that a client can request.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum Ask {
+pub enum RequestKind {
     /// Open a session.
     Open {
         /// Chosen at random, and reused on retries.

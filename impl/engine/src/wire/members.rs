@@ -42,10 +42,10 @@ pub fn contacts(epoch: &Epoch) -> Contacts {
 /// It stays in the directory's state, so every restart begins the group in the same way. A member whose disk was replaced since
 /// must recover the group from its peers.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Foundation(Epoch);
+pub struct InitialEpoch(Epoch);
 
-impl Foundation {
-    /// A foundation with another group's members and their current incarnations.
+impl InitialEpoch {
+    /// An initial epoch with another group's members and their current incarnations.
     #[must_use]
     pub fn like(members: &Members) -> Self {
         Self(Epoch { name: Slot(1), ..members.epoch.clone() })
@@ -73,11 +73,11 @@ impl Foundation {
         postcard::to_vec(self).expect("members are plain data")
     }
 
-    /// Decodes a foundation; none if it is malformed or its members have no valid quorums.
+    /// Decodes an initial epoch; none if it is malformed or its members have no valid quorums.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<Self> {
-        let foundation: Self = postcard::from_bytes(bytes).ok()?;
-        (foundation.0.name == Slot(1) && foundation.0.membership.has_quorums()).then_some(foundation)
+        let initial_epoch: Self = postcard::from_bytes(bytes).ok()?;
+        (initial_epoch.0.name == Slot(1) && initial_epoch.0.membership.has_quorums()).then_some(initial_epoch)
     }
 
     pub(crate) fn epoch(&self) -> &Epoch {

@@ -7,7 +7,7 @@ use spec::{Command, Message, Slot, View};
 
 use crate::handlers::payload::Payload;
 use crate::wire::client_message::{
-    Fenced, LogExtent, Request, Response, Settings, SnapshotAsk, SnapshotPiece,
+    Fenced, LogExtent, Request, Response, Settings, SnapshotPiece, SnapshotRequest,
 };
 use crate::wire::failure::Failure;
 use crate::wire::heartbeat::Heartbeat;
@@ -32,7 +32,7 @@ pub enum PeerMessage<M> {
     /// The sender has stepped down in favour of the receiver, which need not wait for its election timer.
     TimeoutNow,
     /// The sender lags, and asks for a part of a snapshot.
-    SnapshotAsk(SnapshotAsk),
+    SnapshotRequest(SnapshotRequest),
     /// A part of a snapshot.
     SnapshotPiece(SnapshotPiece),
     /// The sender's status, for monitoring, and its clock readings: the grants of a clock that is out of step stop counting.

@@ -8,7 +8,7 @@ use spec::{Change, LocalTime, Refusal, ServerId, SessionId, Slot, Span, Update, 
 use crate::handlers::payload::Payload;
 use crate::support::clock::{millis, to_span};
 use crate::support::rng::Rng;
-use crate::wire::client_message::{Answer, Ask, Request, Response};
+use crate::wire::client_message::{Answer, Request, RequestKind, Response};
 use crate::wire::members::Members;
 
 /// How long a client waits for an answer before it asks the next server, beyond the round trips that it has measured.
@@ -381,15 +381,15 @@ impl Session {
         current.sends_left -= 1;
         current.send_at = now + Span(timeout.0 / i64::from(current.sends));
         let ask = match (&current.operation, self.session) {
-            (Operation::Read(query), _) => Ask::Read(query.clone()),
-            (Operation::ReadHere(query), _) => Ask::ReadHere(query.clone()),
-            (Operation::ReadStale(query), _) => Ask::ReadStale(query.clone()),
-            (Operation::Transfer(to), _) => Ask::Transfer(*to),
-            (Operation::Members, _) => Ask::Members,
-            (Operation::Change(change), _) => Ask::Change(change.clone()),
-            (Operation::Propose(_), None) => Ask::Open { nonce: current.nonce },
+            (Operation::Read(query), _) => RequestKind::Read(query.clone()),
+            (Operation::ReadHere(query), _) => RequestKind::ReadHere(query.clone()),
+            (Operation::ReadStale(query), _) => RequestKind::ReadStale(query.clone()),
+            (Operation::Transfer(to), _) => RequestKind::Transfer(*to),
+            (Operation::Members, _) => RequestKind::Members,
+            (Operation::Change(change), _) => RequestKind::Change(change.clone()),
+            (Operation::Propose(_), None) => RequestKind::Open { nonce: current.nonce },
             (Operation::Propose(value), Some(session)) => {
-                Ask::Update(Update { session, sequence: self.sequence, value: value.clone() })
+                RequestKind::Update(Update { session, sequence: self.sequence, value: value.clone() })
             }
         };
         if current.sends == LONG_SENDS {
@@ -397,7 +397,8 @@ impl Session {
             self.undelivered.push((self.target, self.number));
         }
         current.is_repeated = current.is_unsettled;
-        current.is_unsettled |= matches!(ask, Ask::Update(_) | Ask::Transfer(_) | Ask::Change(_));
+        current.is_unsettled |=
+            matches!(ask, RequestKind::Update(_) | RequestKind::Transfer(_) | RequestKind::Change(_));
         Some((self.target, Request { number: self.number, ask }))
     }
 
@@ -532,12 +533,12 @@ mod tests {
         let mut client = Session::new(servers(), Rng::seeded(1));
         let now = LocalTime(0);
         client.begin(Operation::Propose("a".into()), now);
-        assert_matches!(client.poll(now), Some((_, Request { ask: Ask::Open { .. }, .. })));
+        assert_matches!(client.poll(now), Some((_, Request { ask: RequestKind::Open { .. }, .. })));
         let session = SessionId(Slot(7));
         assert_eq!(respond(&mut client, Answer::Opened(session), now), None);
         for sequence in 1..3 {
             let (_, request) = client.poll(now).unwrap();
-            assert_matches!(request.ask, Ask::Update(update) if update.sequence == sequence);
+            assert_matches!(request.ask, RequestKind::Update(update) if update.sequence == sequence);
             let applied = Answer::Applied { slot: Slot(8), result: "r".into() };
             assert_matches!(respond(&mut client, applied, now), Some(Outcome::Applied { .. }));
             client.begin(Operation::Propose("b".into()), now);
@@ -762,7 +763,7 @@ mod tests {
         client.poll(later).unwrap();
         assert_eq!(respond(&mut client, Answer::Forbidden, later), Some(Outcome::SessionLost));
         client.begin(Operation::Propose("b".into()), later);
-        assert_matches!(client.poll(later), Some((_, Request { ask: Ask::Open { .. }, .. })));
+        assert_matches!(client.poll(later), Some((_, Request { ask: RequestKind::Open { .. }, .. })));
     }
 
     #[test]
@@ -772,6 +773,6 @@ mod tests {
         client.begin(Operation::Propose("a".into()), now);
         respond(&mut client, Answer::Opened(SessionId(Slot(7))), now);
         client.begin(Operation::Propose("b".into()), now);
-        assert_matches!(client.poll(now), Some((_, Request { ask: Ask::Open { .. }, .. })));
+        assert_matches!(client.poll(now), Some((_, Request { ask: RequestKind::Open { .. }, .. })));
     }
 }

@@ -24,7 +24,7 @@ pub struct Status {
     /// Number of starts on that disk.
     pub boots: u64,
     /// Its current role.
-    pub role: Standing,
+    pub role: ServerRole,
     /// Recovery progress, if it lost its disk and may not vote; but see [`Self::is_directory_gone`].
     pub recovery: Option<RecoveryProgress>,
     /// The view that it has promised.
@@ -57,11 +57,11 @@ impl Status {
     #[must_use]
     pub fn votes(&self) -> bool {
         let idle = [
-            Standing::Recovering,
-            Standing::Repairing,
-            Standing::Stopped,
-            Standing::Joining,
-            Standing::Removed,
+            ServerRole::Recovering,
+            ServerRole::Repairing,
+            ServerRole::Stopped,
+            ServerRole::Joining,
+            ServerRole::Removed,
         ];
         !self.disk_full && !idle.contains(&self.role)
     }
@@ -112,7 +112,7 @@ impl Status {
             server: replica.config().me.0,
             incarnation: generation.incarnation(),
             boots: generation.boots(),
-            role: Standing::of(replica),
+            role: ServerRole::of(replica),
             recovery: None,
             view: replica.durable().promised,
             committed: replica.number(),
@@ -131,7 +131,7 @@ impl Status {
 /// A server's role.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Standing {
+pub enum ServerRole {
     /// It is neither leader nor candidate.
     Follower,
     /// It stands for election.
@@ -152,7 +152,7 @@ pub enum Standing {
     Removed,
 }
 
-impl Standing {
+impl ServerRole {
     pub(crate) fn of(replica: &Replica) -> Self {
         let (me, epoch) = (replica.config().me, replica.epoch());
         match replica.role() {
@@ -167,7 +167,7 @@ impl Standing {
     }
 }
 
-impl std::fmt::Display for Standing {
+impl std::fmt::Display for ServerRole {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
             Self::Follower => "follower",
@@ -281,15 +281,15 @@ mod tests {
     fn the_manual_explains_every_role() {
         let manual = include_str!("../../../../docs/operate.md");
         let roles = [
-            Standing::Follower,
-            Standing::Preparing,
-            Standing::Leading,
-            Standing::Recovering,
-            Standing::Repairing,
-            Standing::Isolated,
-            Standing::Stopped,
-            Standing::Joining,
-            Standing::Removed,
+            ServerRole::Follower,
+            ServerRole::Preparing,
+            ServerRole::Leading,
+            ServerRole::Recovering,
+            ServerRole::Repairing,
+            ServerRole::Isolated,
+            ServerRole::Stopped,
+            ServerRole::Joining,
+            ServerRole::Removed,
         ];
         for role in roles {
             assert!(manual.contains(&format!("\n| `{role}` | ")), "{role}");

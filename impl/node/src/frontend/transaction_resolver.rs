@@ -7,7 +7,7 @@ use std::future::{Future, pending};
 use std::io;
 use std::time::Duration;
 
-use leasehold_engine::wire::status::Standing;
+use leasehold_engine::wire::status::ServerRole;
 use leasehold_store::kv::router::{Groups, Router};
 use leasehold_store::pending::join_all;
 use spec::shard::GroupId;
@@ -32,7 +32,7 @@ pub(crate) fn start(store: Router<Handle>) -> io::Result<()> {
 /// None once the server has stopped.
 fn groups_led(handle: &Handle) -> Option<Vec<GroupId>> {
     let leads =
-        |&group: &GroupId| handle.group(group).status().is_some_and(|it| it.role == Standing::Leading);
+        |&group: &GroupId| handle.group(group).status().is_some_and(|it| it.role == ServerRole::Leading);
     Some((0..handle.status()?.groups).filter(leads).collect())
 }
 

@@ -6,7 +6,7 @@ use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::host::INDEX_QUERY;
 use leasehold_engine::server::{Admission, Asker};
 use leasehold_engine::support::clock::millis;
-use leasehold_engine::wire::client_message::{Ask, GROUP};
+use leasehold_engine::wire::client_message::{GROUP, RequestKind};
 use leasehold_store::kv;
 use spec::{LocalTime, Span};
 
@@ -20,14 +20,18 @@ const HELD_BYTES_MAX: usize = 16 << 20;
 const QUESTION_BYTES: usize = 512;
 
 /// Refuses the requests of a client that does not know of the layer, and diverts those that may have to wait.
-pub(super) fn gate(ask: &Ask) -> Admission {
+pub(super) fn gate(ask: &RequestKind) -> Admission {
     match ask {
-        Ask::Update(update) if !is_ours(&update.value.0) => Admission::Refuse,
-        Ask::Read(query) | Ask::ReadStale(query) if !is_ours(&query.0) && !is_probe(&query.0) => {
+        RequestKind::Update(update) if !is_ours(&update.value.0) => Admission::Refuse,
+        RequestKind::Read(query) | RequestKind::ReadStale(query)
+            if !is_ours(&query.0) && !is_probe(&query.0) =>
+        {
             Admission::Refuse
         }
-        Ask::ReadHere(query) if !is_ours(&query.0) => Admission::Refuse,
-        Ask::ReadStale(query) if decode(&query.0).is_some_and(|it: Question| it != Question::Turns) => {
+        RequestKind::ReadHere(query) if !is_ours(&query.0) => Admission::Refuse,
+        RequestKind::ReadStale(query)
+            if decode(&query.0).is_some_and(|it: Question| it != Question::Turns) =>
+        {
             Admission::Divert
         }
         _ => Admission::Pass,

@@ -11,7 +11,7 @@ use leasehold_engine::server::Server;
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::support::clock::{Clock, millis};
 use leasehold_engine::support::rng::Rng;
-use leasehold_engine::wire::status::Standing;
+use leasehold_engine::wire::status::ServerRole;
 use leasehold_store::kv::control::{Control, Inquiry, Report};
 use leasehold_store::kv::{GROUPS_MAX, Reply, Usage};
 use leasehold_transport::Network;
@@ -184,7 +184,7 @@ impl QuotaKeeper {
 }
 
 fn leads(server: &Server<impl Environment, impl StateMachine>, group: GroupId) -> bool {
-    server.status(group).is_some_and(|status| status.role == Standing::Leading)
+    server.status(group).is_some_and(|status| status.role == ServerRole::Leading)
 }
 
 /// What the servers can afford; or a quarter more than the store holds, so that an upgrade does not stop its writers. The groups at

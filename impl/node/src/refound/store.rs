@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use leasehold_engine::state_machine::StateMachine;
-use leasehold_engine::wire::members::Foundation;
+use leasehold_engine::wire::members::InitialEpoch;
 use leasehold_store::kv::salvage::{Merged, Replay, merge};
 use leasehold_store::kv::{GROUPS_MAX, Store};
 use spec::Slot;
@@ -53,11 +53,11 @@ impl Survivors {
                 .get(&DIRECTORY)
                 .and_then(StateMachine::extension)
                 .map_or((&[][..], &[][..]), |it| (it.founded_groups(), it.removed_groups()));
-            let foundation =
+            let initial_epoch =
                 group.checked_sub(self.groups()).and_then(|place| founded.get(usize::from(place)));
-            let foundation = foundation.and_then(|foundation| Foundation::decode(foundation));
+            let initial_epoch = initial_epoch.and_then(|initial_epoch| InitialEpoch::decode(initial_epoch));
             let is_removed = removed.iter().any(|&(other, _)| other == group);
-            let is_listed = group < self.groups() || foundation.is_some();
+            let is_listed = group < self.groups() || initial_epoch.is_some();
             let is_there = group == DIRECTORY || self.have(group);
             count += usize::from(is_listed || is_there);
             if !is_there {
@@ -66,7 +66,7 @@ impl Survivors {
             }
             // A disk may have a group that the directory does not list yet, or any more. Its keys' new group may be lost.
             let (Left { mut machine, certain, last }, has_quorum) =
-                match self.rebuild(group, foundation.as_ref(), Replay::new(group, self.groups())) {
+                match self.rebuild(group, initial_epoch.as_ref(), Replay::new(group, self.groups())) {
                     Err(RefoundError::NoStart(_)) if is_removed || !is_listed => {
                         missing.extend((!is_removed).then_some(group));
                         continue;

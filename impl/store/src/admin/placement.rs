@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use leasehold_engine::support::error::{Error, ErrorKind};
-use leasehold_engine::wire::members::{Foundation, Intent, Members};
+use leasehold_engine::wire::members::{InitialEpoch, Intent, Members};
 use spec::shard::{DIRECTORY, GroupId, Move};
 use spec::{Refusal, ServerSet, Slot};
 
@@ -42,7 +42,7 @@ pub(super) async fn plan_add(
         };
         if liveness.confirms(client, &first, check).await? {
             let steps = vec![Step::Found { group, servers: membership.members().collect() }];
-            let found = Change::Found { group, foundation: Foundation::like(&founders).encode() };
+            let found = Change::Found { group, initial_epoch: InitialEpoch::like(&founders).encode() };
             return Ok((Plan { steps, memberships: [(group, membership.clone())].into() }, found));
         }
     }

@@ -11,7 +11,7 @@ use leasehold_engine::server::{MEMBERS_POLL_EVERY, MEMBERS_REQUEST};
 use leasehold_engine::support::clock::millis;
 use leasehold_engine::support::error::Error;
 use leasehold_engine::support::rng::Rng;
-use leasehold_engine::wire::client_message::{Answer, Ask, GROUP, Request, Response};
+use leasehold_engine::wire::client_message::{Answer, GROUP, Request, RequestKind, Response};
 use leasehold_engine::wire::names::Address;
 use leasehold_engine::wire::paths::Paths;
 use leasehold_transport::{Network, Udp};
@@ -267,8 +267,10 @@ impl<N: Network> Multiplexer<N> {
         let is_routed = |lane: &Lane| lane.current.as_ref().is_some_and(|it| it.routed.is_some());
         // A group without a majority cannot refuse keys that have left it.
         if self.lanes.iter().any(|lane| lane.session.is_searching() && is_routed(lane)) {
-            let request =
-                Request { number: DIRECTORY, ask: Ask::ReadStale(Question::Directory.encode().into()) };
+            let request = Request {
+                number: DIRECTORY,
+                ask: RequestKind::ReadStale(Question::Directory.encode().into()),
+            };
             members.iter().for_each(|&server| self.link.push(server, GROUP, &request));
         }
         for server in self.link.known().collect::<Vec<_>>() {
@@ -303,7 +305,11 @@ impl<N: Network> Multiplexer<N> {
     }
 
     fn ask_for_members(&mut self, server: SocketAddr, group: u16) {
-        self.link.push(server, group, &Request { number: MEMBERS - u64::from(group), ask: Ask::Members });
+        self.link.push(
+            server,
+            group,
+            &Request { number: MEMBERS - u64::from(group), ask: RequestKind::Members },
+        );
     }
 
     /// Handles an answer to [`Self::ask_for_members`]. Returns whether the servers have changed.

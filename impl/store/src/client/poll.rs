@@ -6,10 +6,10 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use leasehold_engine::support::clock::millis;
-use leasehold_engine::wire::client_message::{Answer, Ask, GROUP, Request, Response, Settings};
+use leasehold_engine::wire::client_message::{Answer, GROUP, Request, RequestKind, Response, Settings};
 use leasehold_engine::wire::names::Address;
 use leasehold_engine::wire::paths::Paths;
-use leasehold_engine::wire::status::{Standing, Status};
+use leasehold_engine::wire::status::{ServerRole, Status};
 use spec::internal::handover::Doubt;
 use spec::{ServerId, Span};
 
@@ -63,7 +63,7 @@ pub struct Heard<T> {
 /// # Errors
 /// If the socket cannot be created, or fails.
 pub fn poll_paths(destination: &Destination, group: u16, timeout: Duration) -> io::Result<Heard<Status>> {
-    ask_all(destination, &[group], timeout, |_| false, &Ask::Status, status_in)
+    ask_all(destination, &[group], timeout, |_| false, &RequestKind::Status, status_in)
 }
 
 /// The statuses in each of these groups, for one handshake with each server.
@@ -75,7 +75,7 @@ pub fn poll_groups(
     groups: &[u16],
     timeout: Duration,
 ) -> io::Result<Vec<Vec<Status>>> {
-    let heard = ask_all(destination, groups, timeout, |_| false, &Ask::Status, status_in)?;
+    let heard = ask_all(destination, groups, timeout, |_| false, &RequestKind::Status, status_in)?;
     let mut statuses = heard.answers.into_iter().map(|(_, status)| status);
     Ok(groups.iter().map(|_| statuses.by_ref().take(destination.servers.len()).flatten().collect()).collect())
 }
@@ -91,7 +91,7 @@ fn status_in(answer: Answer) -> Option<Status> {
 /// leader or no other voter.
 pub fn successor<'a>(heard: impl IntoIterator<Item = &'a Status>) -> Option<ServerId> {
     let heard: Vec<_> = heard.into_iter().collect();
-    let leaders = heard.iter().filter(|status| status.role == Standing::Leading);
+    let leaders = heard.iter().filter(|status| status.role == ServerRole::Leading);
     let leader = leaders.max_by_key(|status| status.view)?;
     let others = heard.iter().filter(|status| status.server != leader.server && status.votes());
     others.max_by_key(|status| status.committed).map(|status| ServerId(status.server))
@@ -107,7 +107,7 @@ pub fn settings(destination: &Destination, timeout: Duration) -> io::Result<Opti
         &[GROUP],
         timeout,
         |_| true,
-        &Ask::Settings,
+        &RequestKind::Settings,
         |answer| match answer {
             Answer::Settings(settings) => Some(settings),
             _ => None,
@@ -122,17 +122,18 @@ pub fn settings(destination: &Destination, timeout: Duration) -> io::Result<Opti
 /// # Errors
 /// If the socket cannot be created, or fails.
 pub fn groups(destination: &Destination, timeout: Duration) -> io::Result<Option<Vec<u16>>> {
-    let leads = |&(_, role): &(u16, Standing)| role == Standing::Leading;
-    let heard = ask_all(destination, &[GROUP], timeout, leads, &Ask::Status, |answer| match answer {
-        Answer::Status(status) => Some((status.groups, status.role)),
-        _ => None,
-    })?;
+    let leads = |&(_, role): &(u16, ServerRole)| role == ServerRole::Leading;
+    let heard =
+        ask_all(destination, &[GROUP], timeout, leads, &RequestKind::Status, |answer| match answer {
+            Answer::Status(status) => Some((status.groups, status.role)),
+            _ => None,
+        })?;
     let Some(ever) = heard.answers.into_iter().filter_map(|(_, told)| Some(told?.0)).max() else {
         return Ok(None);
     };
     let others: Vec<_> = (GROUP + 1..ever).collect();
     let is_removed = |answer| Some(matches!(answer, Answer::Removed(_)));
-    let heard = ask_all(destination, &others, timeout, |_| true, &Ask::Status, is_removed)?;
+    let heard = ask_all(destination, &others, timeout, |_| true, &RequestKind::Status, is_removed)?;
     let answers = others.into_iter().zip(heard.answers.chunks(destination.servers.len()));
     let existing = answers.filter(|(_, told)| told.iter().all(|(_, is_removed)| *is_removed != Some(true)));
     Ok(Some([GROUP].into_iter().chain(existing.map(|(group, _)| group)).collect()))
@@ -144,7 +145,7 @@ fn ask_all<T>(
     groups: &[u16],
     timeout: Duration,
     is_enough: impl Fn(&T) -> bool,
-    ask: &Ask,
+    ask: &RequestKind,
     told: impl Fn(Answer) -> Option<T>,
 ) -> io::Result<Heard<T>> {
     if groups.is_empty() {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use leasehold_engine::support::error::Error;
-use leasehold_engine::wire::members::Foundation;
+use leasehold_engine::wire::members::InitialEpoch;
 use spec::shard::{DIRECTORY, GroupId, Move, Partition};
 use spec::{Refusal, ServerSet, Slot};
 
@@ -198,9 +198,9 @@ impl StoreClient {
             if !strangers.is_empty() {
                 return Err(ClientError::NotTheseMembers(Refusal::Missing(strangers)).into());
             }
-            let like = Foundation::like(&members);
-            let foundation = if let Some(voters) = voters { like.at(voters) } else { like };
-            let Some(group) = router.found(foundation.encode()).await.map_err(midway)? else {
+            let like = InitialEpoch::like(&members);
+            let initial_epoch = if let Some(voters) = voters { like.at(voters) } else { like };
+            let Some(group) = router.found(initial_epoch.encode()).await.map_err(midway)? else {
                 return Ok(None);
             };
             router.reach().in_group(group).read(Question::Directory.encode()).await.map_err(midway)?;

@@ -101,7 +101,7 @@ mod tests {
         let id = TransactionId { coordinator: 0, slot: Slot(1) };
         let moves = vec![(7, Move { from: 0, to: 1 })];
         for (change, needs) in [
-            (Change::Found { group: 1, foundation: Vec::new() }, true),
+            (Change::Found { group: 1, initial_epoch: Vec::new() }, true),
             (Change::Close(1), true),
             (Change::Remove { group: 1, last: Slot(1) }, true),
             (Change::Prepare(Prepare { moves, ..Prepare::default() }), true),

@@ -33,7 +33,7 @@ pub enum Reply {
         more: bool,
     },
     /// The key belongs to another shard of the store; nothing changed.
-    Elsewhere {
+    InOtherGroup {
         /// How many shards there are.
         shards: u16,
     },

@@ -90,8 +90,8 @@ pub enum Change<B = Vec<u8>> {
     Found {
         /// Its number.
         group: GroupId,
-        /// Its members, an encoded [`Foundation`](leasehold_engine::wire::members::Foundation).
-        foundation: Vec<u8>,
+        /// Its members, an encoded [`InitialEpoch`](leasehold_engine::wire::members::InitialEpoch).
+        initial_epoch: Vec<u8>,
     },
     /// Permanently bars a group without partitions from receiving any. Sent to the first group.
     Close(GroupId),

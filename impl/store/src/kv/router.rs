@@ -274,7 +274,7 @@ impl<G: Groups> Router<G> {
     async fn heed(&self, group: GroupId, reply: &Reply, waited: &mut Duration) -> Result<bool, Error> {
         match *reply {
             OVER_QUOTA | MOVED => return Ok(false),
-            Reply::Elsewhere { .. } | Reply::Apart { .. } => {
+            Reply::InOtherGroup { .. } | Reply::Apart { .. } => {
                 if !self.guess().await? && (*reply == REMOVED || !self.follow(group).await?) {
                     self.rest(PAUSE, waited).await?; // The partition is still moving.
                 }
@@ -298,10 +298,10 @@ impl<G: Groups> Router<G> {
 }
 
 /// The stand-in reply for a removed group: all keys are elsewhere, and any transaction still waiting for it was aborted.
-const REMOVED: Reply = Reply::Elsewhere { shards: 0 };
+const REMOVED: Reply = Reply::InOtherGroup { shards: 0 };
 
 /// The stand-in reply of a [confined](Router::confined_to) router for keys in other groups. Nothing was changed.
-pub const MOVED: Reply = Reply::Elsewhere { shards: u16::MAX };
+pub const MOVED: Reply = Reply::InOtherGroup { shards: u16::MAX };
 
 /// The stand-in reply for a change that would grow the store beyond its quota, and changed nothing. No store has no groups, so no
 /// store gives this reply itself.

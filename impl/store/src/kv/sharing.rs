@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use leasehold_engine::wire::members::Foundation;
+use leasehold_engine::wire::members::InitialEpoch;
 use serde::{Deserialize, Serialize};
 use spec::shard::{DIRECTORY, Denial, GroupId, Partition, Shard, TransactionId};
 use spec::{Epoch, Slot};
@@ -109,7 +109,7 @@ impl Sharing {
         if are_apart {
             return Some(Reply::Apart { shards });
         }
-        (owner? != shard.group()).then_some(Reply::Elsewhere { shards })
+        (owner? != shard.group()).then_some(Reply::InOtherGroup { shards })
     }
 
     /// The first locked key with `prefix` after `after`, and the reply for it. While a partition moves in or out, all keys count
@@ -146,11 +146,11 @@ impl Sharing {
     }
 
     /// Founds a group, if its number is the next one. Returns whether it did.
-    pub(super) fn found(&mut self, group: GroupId, foundation: &[u8]) -> bool {
+    pub(super) fn found(&mut self, group: GroupId, initial_epoch: &[u8]) -> bool {
         let is_next =
-            group == self.groups() && group < GROUPS_MAX && Foundation::decode(foundation).is_some();
+            group == self.groups() && group < GROUPS_MAX && InitialEpoch::decode(initial_epoch).is_some();
         if is_next {
-            self.founded.push(foundation.into());
+            self.founded.push(initial_epoch.into());
         }
         is_next
     }

@@ -156,7 +156,9 @@ impl Store {
                 slots.iter().for_each(|slot| self.sharing.shard.forget(*slot));
                 Reply::Decided(None)
             }
-            Change::Found { group, foundation } => self.regroup(slot, |it| it.found(*group, foundation)),
+            Change::Found { group, initial_epoch } => {
+                self.regroup(slot, |it| it.found(*group, initial_epoch))
+            }
             Change::Close(group) => self.regroup(slot, |it| it.close(*group)),
             Change::Remove { group, last } => self.regroup(slot, |it| it.remove(*group, *last)),
         })

@@ -228,7 +228,7 @@ fn each_key_belongs_to_one_part_and_the_others_refuse_it() {
         for (part, held) in parts.iter_mut().zip(&mut held) {
             match part.change(Slot(index + 1), &put) {
                 Reply::Created => *held += 1,
-                reply => assert_eq!(reply, Reply::Elsewhere { shards: 5 }),
+                reply => assert_eq!(reply, Reply::InOtherGroup { shards: 5 }),
             }
         }
     }
@@ -236,7 +236,7 @@ fn each_key_belongs_to_one_part_and_the_others_refuse_it() {
     assert!(held.iter().all(|held| (150..250).contains(held)), "{held:?}");
     let part = partition_of(b"key 7", 5) % 5;
     for (at, store) in (0..).zip(&parts) {
-        let expected = if at == part { Reply::Found("v".into()) } else { Reply::Elsewhere { shards: 5 } };
+        let expected = if at == part { Reply::Found("v".into()) } else { Reply::InOtherGroup { shards: 5 } };
         assert_eq!(get(store, "key 7"), expected);
     }
 }
@@ -487,7 +487,7 @@ fn a_client_that_makes_up_transactions_stops_nothing() {
             apply(&mut store, slot + 1, &Change::End { id: named, commit: true, since: Slot(u64::MAX) });
             apply(&mut store, slot + 2, &put("a", "2"));
         }
-        let found = |foundation| Change::Found { group: initial_groups, foundation };
+        let found = |initial_epoch| Change::Found { group: initial_groups, initial_epoch };
         assert_eq!(apply(&mut store, 99, &found(vec![0; 9])), Reply::Decided(Some(false)));
         assert!(store.snapshot().is_some());
     }

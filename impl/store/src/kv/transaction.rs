@@ -26,7 +26,7 @@ impl Store {
     ) -> Result<Reply, OverQuota> {
         self.note_transaction(slot);
         if asked.moves.iter().any(|(_, way)| self.sharing.retired.closed.contains(&way.to)) {
-            return Ok(Reply::Elsewhere { shards: self.sharing.shard.initial_groups() });
+            return Ok(Reply::InOtherGroup { shards: self.sharing.shard.initial_groups() });
         }
         let mut steps: Vec<Step> = asked.steps.iter().map(Step::to_owned).collect();
         for step in steps.iter_mut().filter(|step| self.is_foreign(slot, &step.condition)) {
@@ -59,7 +59,7 @@ impl Store {
         let id = match prepared {
             Ok(id) => id,
             Err(Denial::Locked(id)) => return Ok(self.sharing.locked(id)),
-            Err(Denial::Elsewhere) => return Ok(Reply::Elsewhere { shards: shard.initial_groups() }),
+            Err(Denial::InOtherGroup) => return Ok(Reply::InOtherGroup { shards: shard.initial_groups() }),
             Err(Denial::Over) => return Ok(Reply::Decided(Some(false))),
         };
         if brings_lifetimes && self.is_strict() {

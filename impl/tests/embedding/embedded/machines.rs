@@ -15,7 +15,7 @@ use leasehold::ErrorKind;
 use leasehold::node::{Handle, Node, Notice};
 use leasehold::spec::{LocalTime, ServerId, Slot};
 use leasehold::state_machine::{ANSWER_BYTES_MAX, NotASnapshot, StateMachine};
-use leasehold::status::Standing;
+use leasehold::status::ServerRole;
 use leasehold_engine::host::NodeError;
 use leasehold_engine::host::reason::Reason;
 use leasehold_engine::server::Stopped;
@@ -255,7 +255,7 @@ fn a_leader_keeps_its_view_and_its_reads_while_its_quorum_needs_a_voter_that_lag
     let mut all = Counters::stopped(Cluster::of(3).lease_ms(1_000).prepare(), 3, None);
     (0..3).for_each(|id| all.start(id));
     all.add(0, 1);
-    let leads = |id: &u8| all.nodes[id].status().is_some_and(|it| it.role == Standing::Leading);
+    let leads = |id: &u8| all.nodes[id].status().is_some_and(|it| it.role == ServerRole::Leading);
     let leader = wait_for("a leader", || (0..3).find(leads));
     let lagging = (leader + 1) % 3;
     all.stop((leader + 2) % 3).unwrap();
@@ -346,7 +346,7 @@ fn a_callback_may_use_its_node_and_stop_it() {
             report
                 .send(node.status().is_some() && node.propose("").wait().is_ok() && node.stop().is_ok())
                 .unwrap();
-        } else if let Event::Role { standing: Standing::Stopped, .. } = event.what {
+        } else if let Event::Role { standing: ServerRole::Stopped, .. } = event.what {
             report.send(true).unwrap();
         }
     };

@@ -138,7 +138,7 @@ impl Behind {
             }
         }
         // The search of a variant ends at its violation, and so says nothing of the other properties.
-        if listed.is_empty() || judge.followed().is_none_or(|variant| variant.falls.is_none()) {
+        if listed.is_empty() || judge.followed().is_none_or(|variant| variant.violates.is_none()) {
             let tested = PROPERTIES.iter().filter(|property| {
                 can_fail(property.name, &judge.scope) && !is_skipped(&judge.scope, property.name)
             });

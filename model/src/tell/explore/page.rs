@@ -69,8 +69,8 @@ fn stops() -> Value {
 pub fn menu() -> Value {
     let mut groups: BTreeMap<(u8, &str), Vec<Value>> = BTreeMap::new();
     for variant in variants::catalog() {
-        let Description { name, deviation, source, falls, .. } = variant;
-        let told = json!({ "name": name, "story": deviation, "source": source, "falls": falls });
+        let Description { name, deviation, source, violates, .. } = variant;
+        let told = json!({ "name": name, "story": deviation, "source": source, "falls": violates });
         groups.entry(origin(source)).or_default().push(told);
     }
     groups.into_iter().map(|((_, of), variants)| json!({ "of": of, "variants": variants })).collect()

@@ -135,8 +135,8 @@ impl<'a> Walk<'a> {
         names.sort_by_key(|&name| name == REFINEMENT);
         let says = |name| PROPERTIES.iter().find(|property| property.name == name).map(|found| found.says);
         // A variant leaves the proof on its way to the harm that it is known for.
-        let falls = self.system.followed().and_then(|variant| variant.falls);
-        let shows_refinement = falls.map_or(names.len() == 1, |falls| falls == REFINEMENT);
+        let violates = self.system.followed().and_then(|variant| variant.violates);
+        let shows_refinement = violates.map_or(names.len() == 1, |violates| violates == REFINEMENT);
         let told = |name| {
             json!({
                 "name": name,

@@ -28,7 +28,7 @@ pub fn variants(trials: &[Trial], moment: SystemTime) -> String {
 fn lead(trials: &[Trial], moment: SystemTime) -> String {
     let exit = crate::tell::trials::exit(trials);
     let class = if exit == Exit::Done { "good" } else { "bad" };
-    let control = |trial: &&Trial| trial.description.falls.is_none();
+    let control = |trial: &&Trial| trial.description.violates.is_none();
     let right = |trial: &&Trial| trial.exit() == Exit::Done;
     let killed = trials.iter().filter(|trial| right(trial) && !control(trial)).count();
     let survived = trials.iter().filter(|trial| right(trial) && control(trial)).count();
@@ -74,11 +74,11 @@ fn results(trials: &[Trial]) -> String {
     ];
     let row = |trial: &Trial| {
         let (description, outcome) = (trial.description, &trial.outcome);
-        let fell = match (trial.fell(), description.falls) {
+        let fell = match (trial.fell(), description.violates) {
             (Some(verdict), Some(_)) => verdict.name.into(),
             (Some(verdict), None) => format!("{}, and is a control", called(verdict.name)),
             (None, _) if !outcome.complete() => "not decided".into(),
-            (None, Some(falls)) => format!("nothing, and should violate '{}'", called(falls)),
+            (None, Some(violates)) => format!("nothing, and should violate '{}'", called(violates)),
             (None, None) => "nothing, as it should".into(),
         };
         vec![
@@ -110,7 +110,7 @@ fn results(trials: &[Trial]) -> String {
 fn controls(trials: &[Trial]) -> String {
     let rows: Vec<_> = trials
         .iter()
-        .filter(|trial| trial.description.falls.is_none())
+        .filter(|trial| trial.description.violates.is_none())
         .map(|trial| {
             let description = trial.description;
             vec![

@@ -4,7 +4,7 @@ use comfy_table::Table;
 use comfy_table::presets::NOTHING;
 use hdrhistogram::Histogram;
 use leasehold_engine::wire::names::Address;
-use leasehold_engine::wire::status::{Counters, Standing, Status};
+use leasehold_engine::wire::status::{Counters, ServerRole, Status};
 use leasehold_store::client::Destination;
 use leasehold_testbed::load::Measured;
 use leasehold_testbed::testbed::BenchDirectory;
@@ -207,7 +207,7 @@ impl Server {
         let cpu = |sample: &Sample| sample.usage.servers.get(index).copied().flatten();
         Some(Self {
             address,
-            leads: role == Standing::Leading,
+            leads: role == ServerRole::Leading,
             cpus: before.usage.cpus(&after.usage, [cpu(before), cpu(after)]),
             memory,
             syncs_per_s,

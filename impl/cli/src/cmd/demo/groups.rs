@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use leasehold_engine::support::error::Error;
 use leasehold_engine::support::rng::Rng;
-use leasehold_engine::wire::status::Standing;
+use leasehold_engine::wire::status::ServerRole;
 use leasehold_node::exit::Failure;
 use leasehold_store::client::{StoreClient, poll_group};
 use leasehold_store::kv::{Action, Outcome as Done, Step};
@@ -131,7 +131,7 @@ impl Demo {
             let heard =
                 poll_group(&self.destination, group, Duration::from_millis(200)).map_err(Failure::runtime)?;
             let mut statuses = heard.into_iter().filter_map(|(_, status)| status);
-            if let Some(leader) = statuses.find(|status| status.role == Standing::Leading) {
+            if let Some(leader) = statuses.find(|status| status.role == ServerRole::Leading) {
                 return Ok(leader.server);
             }
         }

@@ -165,7 +165,7 @@ fn read_stale(client: &Client, key: &[u8], from: Option<&Address>) -> Result<(Ve
     loop {
         let guide = match ask(&group, &question)? {
             Some((Reply::Outcomes(found), stale)) => return Ok((found, stale)),
-            Some((Reply::Locked { .. } | Reply::Elsewhere { .. } | Reply::Overdue, _)) => group,
+            Some((Reply::Locked { .. } | Reply::InOtherGroup { .. } | Reply::Overdue, _)) => group,
             Some((other, _)) => return Err(refused(&other)),
             None => client.in_group(DIRECTORY),
         };

@@ -8,7 +8,7 @@ use leasehold_engine::support::error::ErrorKind;
 use leasehold_engine::wire::client_message::GROUP;
 use leasehold_engine::wire::members::Members;
 use leasehold_engine::wire::paths::Paths;
-use leasehold_engine::wire::status::{CATCHING_UP_AFTER, Health, Standing, Status, Verdict};
+use leasehold_engine::wire::status::{CATCHING_UP_AFTER, Health, ServerRole, Status, Verdict};
 use leasehold_node::exit::Failure;
 use leasehold_store::client::poll::poll_groups;
 use leasehold_store::client::{Client, Destination};
@@ -125,7 +125,7 @@ impl Group {
     }
 
     fn leader(&self) -> Option<u8> {
-        let leaders = self.statuses.iter().filter(|status| status.role == Standing::Leading);
+        let leaders = self.statuses.iter().filter(|status| status.role == ServerRole::Leading);
         leaders.max_by_key(|status| status.view).map(|status| status.server)
     }
 
@@ -277,7 +277,8 @@ mod tests {
             membership: membership.clone(),
             ..status()
         };
-        let all = [at(0, Standing::Leading, 120), at(1, Standing::Joining, 120), at(2, Standing::Joining, 0)];
+        let all =
+            [at(0, ServerRole::Leading, 120), at(1, ServerRole::Joining, 120), at(2, ServerRole::Joining, 0)];
         let behind = behind(&[(0, &all)], set(&[0, 1, 2]), Duration::ZERO, |_| Ok(vec![all.to_vec()]));
         assert_eq!(behind.unwrap(), [set(&[2])]);
     }

@@ -8,7 +8,7 @@ use spec::LocalTime;
 
 use crate::handlers::payload::Payload;
 use crate::host::backlog::WAITING_BYTES_MAX;
-use crate::wire::client_message::{Ask, Request};
+use crate::wire::client_message::{Request, RequestKind};
 
 /// What becomes of a request from the network.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -34,7 +34,7 @@ type Arrived = (u16, (SocketAddr, Peer), Request);
 
 #[derive(Debug, Default)]
 pub(crate) struct Intake {
-    pub(crate) gate: Option<fn(&Ask) -> Admission>,
+    pub(crate) gate: Option<fn(&RequestKind) -> Admission>,
     pub(crate) diverted: Vec<(Asker, Payload)>,
     /// When the layer needs the next step.
     pub(crate) wake_at: Option<LocalTime>,
@@ -47,7 +47,8 @@ impl Intake {
     pub(crate) fn park(&mut self, arrived: Arrived) -> bool {
         let has_room = self.parked_bytes < WAITING_BYTES_MAX;
         if has_room {
-            let bytes = if let Ask::Update(update) = &arrived.2.ask { update.value.0.len() } else { 0 };
+            let bytes =
+                if let RequestKind::Update(update) = &arrived.2.ask { update.value.0.len() } else { 0 };
             self.parked_bytes += size_of::<Arrived>() + bytes;
             self.parked.push(arrived);
         }

@@ -254,7 +254,7 @@ mod tests {
     use tokio::sync::oneshot;
 
     use super::*;
-    use crate::wire::client_message::{Answer, Ask};
+    use crate::wire::client_message::{Answer, RequestKind};
 
     const NOW: LocalTime = LocalTime(0);
 
@@ -275,7 +275,7 @@ mod tests {
         group.adopt((session, 4), "u".into(), done.into());
         group.propose("abandoned".into(), oneshot::channel().0.into());
         let [(to, request)] = &group.poll(NOW)[..] else { panic!("one request") };
-        let update = Ask::Update(Update { session, sequence: 4, value: "u".into() });
+        let update = RequestKind::Update(Update { session, sequence: 4, value: "u".into() });
         assert_eq!((*to, &request.ask), (address(2), &update));
     }
 
@@ -288,7 +288,7 @@ mod tests {
         group.query("q".into(), query);
         assert!(group.next_send().is_some());
         let [(_, open), (_, read)] = &group.poll(NOW)[..] else { panic!("two requests") };
-        assert_matches!((&open.ask, &read.ask), (Ask::Open { .. }, Ask::Read(_)));
+        assert_matches!((&open.ask, &read.ask), (RequestKind::Open { .. }, RequestKind::Read(_)));
         let (slot, as_of) = (Slot(9), Slot(9));
         let answer = |number, answer| Response { number, answer };
         group.on_response(answer(read.number, Answer::Value { value: "1".into(), as_of }), NOW);

@@ -1,7 +1,7 @@
 //! The present members of every group, as far as this server knows.
 //!
 //! An epoch is a committed fact, and later ones have higher names. So any source will do, in any order: this server's replicas and
-//! tombstones, a group's foundation, a peer's answer, or the record in the first group's state machine.
+//! tombstones, a group's initial epoch, a peer's answer, or the record in the first group's state machine.
 
 use std::collections::BTreeSet;
 

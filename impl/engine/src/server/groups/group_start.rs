@@ -26,14 +26,14 @@ use crate::state_machine::StateMachine;
 use crate::storage::Storage;
 use crate::storage::checkpoint::{self, Start};
 use crate::storage::snapshot::Verified;
-use crate::wire::members::{self, Foundation};
+use crate::wire::members::{self, InitialEpoch};
 
 /// What a group starts from.
 pub(crate) struct GroupStart<'a, S> {
     pub(crate) id: u16,
     pub(crate) config: Config,
     /// Its initial members and state, if it was created at run time.
-    pub(crate) foundation: Option<&'a Foundation>,
+    pub(crate) initial_epoch: Option<&'a InitialEpoch>,
     /// Whether it was founded after this server's last disk was lost, so that there is nothing to recover.
     pub(crate) is_younger_than_disk: bool,
     /// Its durable records, oldest first.
@@ -54,10 +54,10 @@ impl<S: StateMachine> GroupStart<'_, S> {
         progress: u64,
         now: LocalTime,
     ) -> Result<Group<S>, GroupError> {
-        let Self { id, config, foundation, is_younger_than_disk, mut records, machine } = self;
-        let founded = foundation.map(|foundation| {
-            records.splice(..0, foundation.records(setup.server));
-            checkpoint::founded(foundation, &machine)
+        let Self { id, config, initial_epoch, is_younger_than_disk, mut records, machine } = self;
+        let founded = initial_epoch.map(|initial_epoch| {
+            records.splice(..0, initial_epoch.records(setup.server));
+            checkpoint::founded(initial_epoch, &machine)
         });
         let Start { mut durable, snapshot, alarms: damage } =
             checkpoint::start(io.journal.storage(), id, founded.as_ref(), &records);
@@ -74,14 +74,14 @@ impl<S: StateMachine> GroupStart<'_, S> {
         let (base_number, committed) = numbers(&durable);
         let progress_of_snapshots = Progress::since(durable.history.base())
             .with_number(base_number)
-            .with_size(snapshot.as_ref().map_or(0, |snapshot| snapshot.body.edition().bytes))
+            .with_size(snapshot.as_ref().map_or(0, |snapshot| snapshot.body.snapshot_id().bytes))
             .with_unwritten(checkpoint::is_logged(durable.history.base().next(), &records));
         drop(records); // Before the state is loaded, to lower the peak of memory.
         let base = durable.history.base();
         let is_new = durable.promised == View::NONE && durable.history.last() <= base;
         let (trust, random) = (io.trusts.get(Some(id)), io.rng().next_u64());
         let made_by = match setup.generation.incarnation() {
-            0 if base == Slot::NONE || foundation.is_some() => MadeBy::Init,
+            0 if base == Slot::NONE || initial_epoch.is_some() => MadeBy::Init,
             0 => MadeBy::Restore,
             _ => MadeBy::Recover,
         };
@@ -104,7 +104,8 @@ impl<S: StateMachine> GroupStart<'_, S> {
         alarms.extend(needs_peer.then(|| format!("group {id}: {LACKS_STATE}")));
         if let Some(record) = begin_recovery(&durable, setup.generation.incarnation()) {
             // No extra sync is needed: the disk itself stores its incarnation, and if this record is lost the next start gets here again.
-            let recovered = foundation.filter(|_| is_younger_than_disk).map(|it| it.recovered(setup.server));
+            let recovered =
+                initial_epoch.filter(|_| is_younger_than_disk).map(|it| it.recovered(setup.server));
             for record in [record].into_iter().chain(recovered) {
                 io.journal.append(id, &record);
                 durable.apply(record);

@@ -14,7 +14,7 @@ use crate::server::protocol::delays::BELIEVED_FOR;
 use crate::server::protocol::delays::HUNG_AFTER;
 use crate::state_machine::StateMachine;
 use crate::support::clock::Clock;
-use crate::wire::client_message::{Answer, Ask, Request, Response};
+use crate::wire::client_message::{Answer, Request, RequestKind, Response};
 use crate::wire::peer_message::{News, PeerMessage};
 
 impl<S: StateMachine> Group<S> {
@@ -43,7 +43,7 @@ pub(crate) fn share_doubts(core: &mut Core<impl Environment, impl StateMachine>)
             let number = *group.host.log_end_question.get_or_insert_with(|| core.io.rng().next_u64());
             for peer in group.replica.epoch().membership.voters.iter().filter(|&it| it != core.setup.server) {
                 let Some(address) = core.io.endpoint.address(peer) else { continue };
-                let ask = Ask::Read(INDEX_QUERY.into());
+                let ask = RequestKind::Read(INDEX_QUERY.into());
                 core.io.endpoint.ask(address, group.id, Request { number, ask });
             }
             let statuses = core.survey.statuses(group.id, core.clock.now());

@@ -16,9 +16,9 @@ use crate::server::peers::endpoint::Endpoint;
 use crate::server::protocol::delays::BELIEVED_FOR;
 use crate::state_machine::StateMachine;
 use crate::telemetry::SILENT_AFTER;
-use crate::wire::client_message::{Ask, GROUP, Request};
+use crate::wire::client_message::{GROUP, Request, RequestKind};
 use crate::wire::peer_message::PeerMessage;
-use crate::wire::status::{CATCHING_UP_AFTER, Standing, Status};
+use crate::wire::status::{CATCHING_UP_AFTER, ServerRole, Status};
 
 /// An answer counts only if it comes within so many rounds.
 const ROUNDS_MAX: u64 = 8;
@@ -98,7 +98,9 @@ impl Survey {
                 None if epoch.name > Slot::NONE && !groups.directory().is_settled(id) => polled,
                 None => ServerSet::EMPTY,
             };
-            for (servers, ask) in [(polled, Ask::Status), (searched.without(me), Ask::Members)] {
+            for (servers, ask) in
+                [(polled, RequestKind::Status), (searched.without(me), RequestKind::Members)]
+            {
                 for to in servers.iter() {
                     endpoint.send(
                         to,
@@ -199,7 +201,7 @@ impl Survey {
     /// Takes the status in a heartbeat that arrived at that time.
     pub(crate) fn on_heartbeat(&mut self, status: &Status, at: LocalTime) {
         let from = ServerId(status.server);
-        if status.role == Standing::Stopped {
+        if status.role == ServerRole::Stopped {
             self.groups.iter_mut().for_each(|(_, answers)| _ = answers.heard.remove(&from));
         } else {
             let heard = Heard { status: status.clone(), at, round: 0 };
@@ -316,7 +318,7 @@ impl Survey {
 
 /// The status of the latest leader, unless it leads an epoch before `name`.
 fn leading<'a>(statuses: impl Iterator<Item = &'a Status>, name: Slot) -> Option<&'a Status> {
-    let leaders = statuses.filter(|status| status.role == Standing::Leading && status.epoch >= name);
+    let leaders = statuses.filter(|status| status.role == ServerRole::Leading && status.epoch >= name);
     leaders.max_by_key(|status| status.view)
 }
 
@@ -347,7 +349,7 @@ mod tests {
             groups: [(1, Answers::default())].into_iter().collect(),
             need: Need::Needed,
         };
-        let follower = Status { server: 1, role: Standing::Follower, ..status() };
+        let follower = Status { server: 1, role: ServerRole::Follower, ..status() };
         let mut confirms_after = |round, status| {
             survey.on_answer(1, round, status, LocalTime(0));
             survey.confirms(1, &epoch, 4)

@@ -6,7 +6,7 @@ use leasehold_transport::{Key, Priority};
 use spec::{DiskLoss, Message, Slot, View};
 
 use crate::handlers::payload::Payload;
-use crate::wire::client_message::{Answer, Ask, Edition, Request, Response};
+use crate::wire::client_message::{Answer, Request, RequestKind, Response, SnapshotId};
 use crate::wire::peer_message::PeerMessage;
 use crate::wire::session::request_key;
 
@@ -36,8 +36,8 @@ pub(crate) fn chosen_key(group: u16, first: Slot) -> Key {
 }
 
 /// The key of the piece that holds this byte.
-pub(crate) fn piece_key(group: u16, edition: Edition, offset: u64) -> Key {
-    Key::of((Kind::Piece, group, edition.slot, offset / PIECE_BYTES))
+pub(crate) fn piece_key(group: u16, snapshot_id: SnapshotId, offset: u64) -> Key {
+    Key::of((Kind::Piece, group, snapshot_id.slot, offset / PIECE_BYTES))
 }
 
 /// A read that is answered again may have another result, and either will do. Newer members are no repetition: a client is told
@@ -55,10 +55,10 @@ pub(crate) fn of(group: u16, message: &PeerMessage<&Message<Payload>>) -> (Prior
     let key = match message {
         PeerMessage::Protocol(message) => return of_protocol(group, message),
         PeerMessage::SnapshotPiece(piece) => {
-            return (Priority::Bulk, Some(piece_key(group, piece.edition, piece.offset)));
+            return (Priority::Bulk, Some(piece_key(group, piece.snapshot_id, piece.offset)));
         }
         PeerMessage::TimeoutNow
-        | PeerMessage::SnapshotAsk(_)
+        | PeerMessage::SnapshotRequest(_)
         | PeerMessage::Heartbeat(_)
         | PeerMessage::Paths(_)
         | PeerMessage::Settings { .. }
@@ -67,7 +67,7 @@ pub(crate) fn of(group: u16, message: &PeerMessage<&Message<Payload>>) -> (Prior
         | PeerMessage::Announcement(_)
         | PeerMessage::Lineage(_)
         | PeerMessage::News(_)
-        | PeerMessage::Request(Request { ask: Ask::Status | Ask::Members, .. })
+        | PeerMessage::Request(Request { ask: RequestKind::Status | RequestKind::Members, .. })
         | PeerMessage::Response(Response { answer: Answer::Status(_) | Answer::Members(_), .. }) => {
             return (Priority::Urgent, None);
         }

@@ -27,7 +27,7 @@ use crate::wire::heartbeat::Heartbeat;
 use crate::wire::members::Contact;
 use crate::wire::names::Address;
 use crate::wire::peer_message::{News, PeerMessage};
-use crate::wire::status::Standing;
+use crate::wire::status::ServerRole;
 
 /// Follows changes of the members.
 #[derive(Debug, Default)]
@@ -132,7 +132,7 @@ pub(crate) fn send_heartbeat(core: &mut Core<impl Environment, impl StateMachine
     let Some(changes) = core.peers.begin_heartbeat(now) else { return false };
     let Some(status) = core.reporter().status(id) else { return false };
     // Peers have no reason to contact a removed server.
-    if core.groups.directory().servers().contains(core.setup.server) || status.role != Standing::Removed {
+    if core.groups.directory().servers().contains(core.setup.server) || status.role != ServerRole::Removed {
         changes.into_iter().for_each(|change| core.telemetry.note(change, now));
     }
     let stalled = core.reporter().stalled();

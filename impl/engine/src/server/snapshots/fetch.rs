@@ -8,7 +8,7 @@ use spec::{LocalTime, ServerId, Slot, Span};
 
 use crate::handlers::payload::Payload;
 use crate::support::clock::millis;
-use crate::wire::client_message::{Edition, SnapshotAsk, SnapshotPiece};
+use crate::wire::client_message::{SnapshotId, SnapshotPiece, SnapshotRequest};
 
 /// How far ahead of the receiver a source sends: the largest congestion window.
 pub(crate) const AHEAD_BYTES_MAX: u64 = 16 << 20;
@@ -30,7 +30,7 @@ pub(crate) enum Received {
     /// The next bytes. The offset is 0 again if the source has changed to another snapshot.
     Bytes { offset: u64, bytes: Vec<u8> },
     /// All bytes have been handed over, and the fetch is over. They are not checked yet.
-    End { from: ServerId, edition: Edition },
+    End { from: ServerId, snapshot_id: SnapshotId },
 }
 
 /// The snapshot that this server is fetching, if any.
@@ -63,7 +63,11 @@ impl Fetch {
     }
 
     /// The next request and its destination, if due. Cancels the fetch if `committed` has caught up meanwhile.
-    pub(crate) fn ask_if_due(&mut self, committed: Slot, now: LocalTime) -> Option<(ServerId, SnapshotAsk)> {
+    pub(crate) fn ask_if_due(
+        &mut self,
+        committed: Slot,
+        now: LocalTime,
+    ) -> Option<(ServerId, SnapshotRequest)> {
         let fetching = self.0.as_mut().filter(|fetching| fetching.ask_at <= now)?;
         if committed >= fetching.least {
             self.0 = None;
@@ -79,7 +83,7 @@ impl Fetch {
 
     /// Whether a piece has arrived.
     pub(crate) fn has_begun(&self) -> bool {
-        self.0.as_ref().is_some_and(|fetching| fetching.edition.is_some())
+        self.0.as_ref().is_some_and(|fetching| fetching.snapshot_id.is_some())
     }
 
     /// Whether pieces arrive, or wait for the disk.
@@ -88,8 +92,8 @@ impl Fetch {
     }
 
     /// The snapshot that is arriving, until the first of its bytes are handed over.
-    pub(crate) fn announced(&self) -> Option<Edition> {
-        self.0.as_ref().filter(|fetching| fetching.handed_over == 0)?.edition
+    pub(crate) fn announced(&self) -> Option<SnapshotId> {
+        self.0.as_ref().filter(|fetching| fetching.handed_over == 0)?.snapshot_id
     }
 
     pub(crate) fn cancel(&mut self) {
@@ -107,8 +111,8 @@ impl Fetch {
         let fetching = self.0.as_mut()?;
         let length = fetching.received.len() as u64;
         if fetching.is_complete() && length == 0 {
-            let Fetching { from, edition, .. } = self.0.take()?;
-            return Some(Received::End { from, edition: edition? });
+            let Fetching { from, snapshot_id, .. } = self.0.take()?;
+            return Some(Received::End { from, snapshot_id: snapshot_id? });
         }
         if length < WINDOW_BYTES && !fetching.is_complete() {
             return None;
@@ -131,7 +135,7 @@ struct Fetching {
     has_answered: bool,
     /// The lowest acceptable slot.
     least: Slot,
-    edition: Option<Edition>,
+    snapshot_id: Option<SnapshotId>,
     /// How many bytes were handed over, and those after them.
     handed_over: u64,
     received: Vec<u8>,
@@ -152,7 +156,7 @@ impl Fetching {
             from,
             has_answered: false,
             least,
-            edition: None,
+            snapshot_id: None,
             handed_over: 0,
             received: Vec::new(),
             early: BTreeMap::new(),
@@ -164,11 +168,11 @@ impl Fetching {
         }
     }
 
-    fn ask(&mut self, now: LocalTime) -> SnapshotAsk {
+    fn ask(&mut self, now: LocalTime) -> SnapshotRequest {
         let offset = self.offset();
         self.ask_at = now + ASK_AGAIN_AFTER;
         self.window_end = offset + WINDOW_BYTES;
-        SnapshotAsk { least: self.least, edition: self.edition, offset }
+        SnapshotRequest { least: self.least, snapshot_id: self.snapshot_id, offset }
     }
 
     /// How many bytes have arrived in order.
@@ -177,7 +181,7 @@ impl Fetching {
     }
 
     fn is_complete(&self) -> bool {
-        self.edition.is_some_and(|edition| edition.bytes == self.offset())
+        self.snapshot_id.is_some_and(|snapshot_id| snapshot_id.bytes == self.offset())
     }
 
     fn is_backed_up(&self) -> bool {
@@ -193,14 +197,15 @@ impl Fetching {
     }
 
     fn take(&mut self, from: ServerId, piece: SnapshotPiece, now: LocalTime) {
-        let SnapshotPiece { edition, offset, bytes } = piece;
-        let is_older = self.has_answered && self.edition.is_some_and(|current| edition.slot < current.slot);
-        if from != self.from || edition.slot < self.least || is_older {
+        let SnapshotPiece { snapshot_id, offset, bytes } = piece;
+        let is_older =
+            self.has_answered && self.snapshot_id.is_some_and(|current| snapshot_id.slot < current.slot);
+        if from != self.from || snapshot_id.slot < self.least || is_older {
             return;
         }
-        if self.edition != Some(edition) {
+        if self.snapshot_id != Some(snapshot_id) {
             // The source has a different snapshot now, so start again.
-            self.edition = Some(edition);
+            self.snapshot_id = Some(snapshot_id);
             self.handed_over = 0;
             self.received.clear();
             self.early.clear();
@@ -208,7 +213,7 @@ impl Fetching {
         (self.heard_at, self.has_answered) = (now, true);
         let have = self.offset();
         let end = offset.saturating_add(bytes.0.len() as u64);
-        if offset < have || end > (have + AHEAD_BYTES_MAX).min(edition.bytes) {
+        if offset < have || end > (have + AHEAD_BYTES_MAX).min(snapshot_id.bytes) {
             return;
         }
         self.early.insert(offset, bytes);
@@ -236,8 +241,8 @@ mod tests {
     const SOURCE: ServerId = ServerId(1);
     const NOW: LocalTime = LocalTime(0);
 
-    fn edition(body: &[u8]) -> Edition {
-        Edition { slot: Slot(9), bytes: body.len() as u64, checksum: crc32c::crc32c(body) }
+    fn snapshot_id(body: &[u8]) -> SnapshotId {
+        SnapshotId { slot: Slot(9), bytes: body.len() as u64, checksum: crc32c::crc32c(body) }
     }
 
     fn content() -> Content {
@@ -247,13 +252,13 @@ mod tests {
     }
 
     /// The pieces that answer a request.
-    fn pieces(body: &[u8], ask: SnapshotAsk) -> Vec<SnapshotPiece> {
+    fn pieces(body: &[u8], ask: SnapshotRequest) -> Vec<SnapshotPiece> {
         let window = ask.offset..(ask.offset + WINDOW_BYTES).min(body.len() as u64);
-        let edition = edition(body);
+        let snapshot_id = snapshot_id(body);
         let piece = |offset: u64| {
             let (at, end) = (usize::try_from(offset).unwrap(), usize::try_from(window.end).unwrap());
             let bytes = body[at..(at + 1_000).min(end)].to_vec();
-            SnapshotPiece { edition, offset, bytes: bytes.into() }
+            SnapshotPiece { snapshot_id, offset, bytes: bytes.into() }
         };
         window.clone().step_by(1_000).map(piece).collect()
     }
@@ -297,7 +302,7 @@ mod tests {
         }
         fetching.from = ServerId(2);
         let ask = fetching.ask(NOW);
-        assert_eq!((ask.offset, ask.edition), (WINDOW_BYTES, Some(edition(&body))));
+        assert_eq!((ask.offset, ask.snapshot_id), (WINDOW_BYTES, Some(snapshot_id(&body))));
         fetching.take(ServerId(2), pieces(&body, ask).remove(0), NOW);
         assert_eq!(fetching.received.len() as u64, WINDOW_BYTES + 1_000);
     }
@@ -344,8 +349,8 @@ mod tests {
             (content(), Content { protocol: Snapshot { slot: Slot(7), ..Snapshot::default() }, ..content() });
         let pieces = |content: &Content, ask| {
             let body = content.encode();
-            let edition = Edition { slot: content.slot(), ..edition(&body) };
-            let of_it = |piece| SnapshotPiece { edition, ..piece };
+            let snapshot_id = SnapshotId { slot: content.slot(), ..snapshot_id(&body) };
+            let of_it = |piece| SnapshotPiece { snapshot_id, ..piece };
             pieces(&body, ask).into_iter().map(of_it).collect::<Vec<_>>()
         };
         let mut fetch = Fetch::default();
@@ -363,8 +368,8 @@ mod tests {
             let (from, ask) = fetch.ask_if_due(Slot(3), later).unwrap();
             assert_eq!((from, ask.least), (other, Slot(5)));
             // Like a real source, start again if the received bytes belong to another snapshot.
-            let goes_on = ask.edition.is_some_and(|edition| edition.slot == older.slot());
-            let ask = SnapshotAsk { offset: if goes_on { ask.offset } else { 0 }, ..ask };
+            let goes_on = ask.snapshot_id.is_some_and(|snapshot_id| snapshot_id.slot == older.slot());
+            let ask = SnapshotRequest { offset: if goes_on { ask.offset } else { 0 }, ..ask };
             for piece in pieces(&older, ask) {
                 fetch.on_piece(other, piece, later);
             }
@@ -382,12 +387,16 @@ mod tests {
 
     #[test]
     fn a_snapshot_of_any_size_is_fetched_and_a_slow_disk_holds_the_requests_back() {
-        let edition = Edition { slot: Slot(9), bytes: 100 << 30, checksum: 0 };
+        let snapshot_id = SnapshotId { slot: Slot(9), bytes: 100 << 30, checksum: 0 };
         let mut fetch = Fetch::default();
         fetch.want(SOURCE, Slot(5), NOW, true);
-        while let Some((_, SnapshotAsk { offset, .. })) = fetch.ask_if_due(Slot(3), NOW) {
+        while let Some((_, SnapshotRequest { offset, .. })) = fetch.ask_if_due(Slot(3), NOW) {
             assert!(offset < WAITING_BYTES_MAX, "memory is bounded");
-            fetch.on_piece(SOURCE, SnapshotPiece { edition, offset, bytes: vec![0; 64 << 10].into() }, NOW);
+            fetch.on_piece(
+                SOURCE,
+                SnapshotPiece { snapshot_id, offset, bytes: vec![0; 64 << 10].into() },
+                NOW,
+            );
         }
         assert!(fetch.take_received(NOW).is_some());
         assert_eq!(fetch.ask_if_due(Slot(3), NOW).unwrap().1.offset, WAITING_BYTES_MAX);
@@ -396,7 +405,7 @@ mod tests {
     #[test]
     fn pieces_of_strangers_of_older_snapshots_and_beyond_the_window_are_ignored() {
         let piece = |slot, offset, bytes| SnapshotPiece {
-            edition: Edition { slot: Slot(slot), bytes, checksum: 0 },
+            snapshot_id: SnapshotId { slot: Slot(slot), bytes, checksum: 0 },
             offset,
             bytes: Payload::from("abc"),
         };

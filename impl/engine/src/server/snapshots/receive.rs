@@ -9,7 +9,7 @@ use crate::state_machine::{Loader, NotASnapshot};
 use crate::storage::snapshot::{Body, State, Verified};
 use crate::storage::task::{Task, discard};
 use crate::storage::{Blob, Storage};
-use crate::wire::client_message::Edition;
+use crate::wire::client_message::SnapshotId;
 
 /// Why a fetched snapshot is of no use.
 #[derive(Debug)]
@@ -56,10 +56,10 @@ impl Receiving {
         Ok(())
     }
 
-    /// Notes that what was written should be `edition`, as server `from` has it.
-    pub(crate) fn end(&mut self, from: ServerId, edition: Edition) {
+    /// Notes that what was written should be `snapshot_id`, as server `from` has it.
+    pub(crate) fn end(&mut self, from: ServerId, snapshot_id: SnapshotId) {
         let scratch = self.scratch.take().unwrap_or_else(|| Blob::in_memory(Vec::new()));
-        self.whole = Some((from, Body::new(scratch, edition, format!("the copy from server {from}"))));
+        self.whole = Some((from, Body::new(scratch, snapshot_id, format!("the copy from server {from}"))));
     }
 
     /// Starts to check and load it, if it has ended.

@@ -121,7 +121,7 @@ pub(crate) fn request_pieces<D: Storage, N: Network, S: StateMachine>(
         }
         fetching.note_path(|from| io.endpoint.round_trip(from).unwrap_or_default());
         if let Some((to, ask)) = fetching.ask_if_due(has, now) {
-            io.endpoint.send(to, *id, &PeerMessage::SnapshotAsk(ask));
+            io.endpoint.send(to, *id, &PeerMessage::SnapshotRequest(ask));
         } else if !fetching.is_active() {
             receiving.cancel(io.journal.storage());
         }
@@ -173,9 +173,9 @@ fn receive<S: StateMachine>(
     {
         match received {
             Received::Bytes { offset, bytes } => group.receiving.write(storage, offset, bytes)?,
-            Received::End { from, edition } => {
+            Received::End { from, snapshot_id } => {
                 group.snapshots.set_loading(true);
-                group.receiving.end(from, edition);
+                group.receiving.end(from, snapshot_id);
             }
         }
     }

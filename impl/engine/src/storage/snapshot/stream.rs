@@ -9,7 +9,7 @@ use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use super::{Content, Unusable};
 use crate::state_machine::{Frozen, Loader, NotASnapshot, StateMachine};
 use crate::storage::blob::Blob;
-use crate::wire::client_message::Edition;
+use crate::wire::client_message::SnapshotId;
 
 /// The size of a read or write.
 const BUFFER_BYTES: usize = 256 << 10;
@@ -22,7 +22,7 @@ pub(crate) fn write(
     head: &Content,
     state: Frozen,
     mut write_at: impl FnMut(&[u8], u64) -> io::Result<()>,
-) -> io::Result<Edition> {
+) -> io::Result<SnapshotId> {
     let mut start =
         postcard::to_vec(&(&head.protocol, &head.results, head.chain)).map_err(io::Error::other)?;
     let offset = (start.len() + LENGTH_BYTES) as u64;
@@ -37,7 +37,7 @@ pub(crate) fn write(
     }));
     write_at(&start, 0)?;
     let checksum = crc32c::crc32c_combine(crc32c::crc32c(&start), checksum, length);
-    Ok(Edition { slot: head.slot(), bytes, checksum })
+    Ok(SnapshotId { slot: head.slot(), bytes, checksum })
 }
 
 /// Writes at consecutive offsets, and sums what it writes.
@@ -65,32 +65,32 @@ impl<F: FnMut(&[u8], u64) -> io::Result<()>> Write for Summed<F> {
 #[derive(Clone, Debug)]
 pub struct Body {
     bytes: Blob,
-    edition: Edition,
+    snapshot_id: SnapshotId,
     /// What to call it in messages.
     name: String,
 }
 
 impl Body {
-    /// A body that should have the slot, length and checksum of `edition`. `name` says where it is, such as its path.
+    /// A body that should have the slot, length and checksum of `snapshot_id`. `name` says where it is, such as its path.
     #[must_use]
-    pub fn new(bytes: Blob, edition: Edition, name: String) -> Self {
-        Self { bytes, edition, name }
+    pub fn new(bytes: Blob, snapshot_id: SnapshotId, name: String) -> Self {
+        Self { bytes, snapshot_id, name }
     }
 
     /// The body with these bytes, of the snapshot up to `slot`.
     #[must_use]
     pub fn in_memory(bytes: Vec<u8>, slot: spec::Slot, name: String) -> Self {
-        let edition = Edition { slot, bytes: bytes.len() as u64, checksum: crc32c::crc32c(&bytes) };
-        Self::new(Blob::in_memory(bytes), edition, name)
+        let snapshot_id = SnapshotId { slot, bytes: bytes.len() as u64, checksum: crc32c::crc32c(&bytes) };
+        Self::new(Blob::in_memory(bytes), snapshot_id, name)
     }
 
-    pub(crate) fn edition(&self) -> Edition {
-        self.edition
+    pub(crate) fn snapshot_id(&self) -> SnapshotId {
+        self.snapshot_id
     }
 
     /// Up to `length` bytes from `offset` on.
     pub(crate) fn read(&self, offset: u64, length: u64) -> io::Result<Vec<u8>> {
-        let length = length.min(self.edition.bytes.saturating_sub(offset));
+        let length = length.min(self.snapshot_id.bytes.saturating_sub(offset));
         let mut bytes = vec![0; usize::try_from(length).map_err(io::Error::other)?];
         self.bytes.read_exact_at(&mut bytes, offset)?;
         Ok(bytes)
@@ -99,7 +99,7 @@ impl Body {
     fn reader(&self, from: Prefix) -> BufReader<Reader> {
         BufReader::with_capacity(
             BUFFER_BYTES,
-            Reader { bytes: self.bytes.clone(), read: from, edition: self.edition },
+            Reader { bytes: self.bytes.clone(), read: from, snapshot_id: self.snapshot_id },
         )
     }
 
@@ -124,12 +124,14 @@ impl Body {
                 Ok(((protocol, results, chain, length), rest)) => {
                     let head = Content { protocol, results, chain, ..Content::default() };
                     let state_at = Prefix::default().and(&start[..start.len() - rest.len()]);
-                    if head.slot() == self.edition.slot && length == self.edition.bytes - state_at.bytes {
+                    if head.slot() == self.snapshot_id.slot
+                        && length == self.snapshot_id.bytes - state_at.bytes
+                    {
                         return Ok((head, state_at));
                     }
                 }
                 Err(postcard::DeserializerError::Decode(postcard::DecodeError::Pop(_)))
-                    if tried < self.edition.bytes =>
+                    if tried < self.snapshot_id.bytes =>
                 {
                     tried *= 4;
                     continue;
@@ -159,13 +161,13 @@ impl Prefix {
 struct Reader {
     bytes: Blob,
     read: Prefix,
-    edition: Edition,
+    snapshot_id: SnapshotId,
 }
 
 impl Read for Reader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let left = self.edition.bytes - self.read.bytes;
-        if left == 0 && self.read.checksum != self.edition.checksum {
+        let left = self.snapshot_id.bytes - self.read.bytes;
+        if left == 0 && self.read.checksum != self.snapshot_id.checksum {
             return Err(io::Error::other(Unusable::Body));
         }
         let length = buffer.len().min(usize::try_from(left).unwrap_or(usize::MAX));
@@ -184,9 +186,9 @@ pub(crate) struct Verified {
 }
 
 impl Verified {
-    /// The snapshot of a group's foundation, which has no file.
+    /// The snapshot of a group's initial epoch, which has no file.
     pub(crate) fn of(content: &Content) -> Self {
-        let body = Body::in_memory(content.encode(), content.slot(), "of the group's foundation".into());
+        let body = Body::in_memory(content.encode(), content.slot(), "of the group's initial epoch".into());
         body.verify().expect("it was encoded just now")
     }
 
@@ -195,7 +197,7 @@ impl Verified {
         let reader: &mut dyn BufRead = &mut self.body.reader(self.state_at);
         let unreadable = |error| NotASnapshot(format!("{} cannot be read again: {error}", self.body.name));
         let Some(loader) = loader else {
-            let length = self.body.edition.bytes - self.state_at.bytes;
+            let length = self.body.snapshot_id.bytes - self.state_at.bytes;
             let mut bytes = Vec::with_capacity(usize::try_from(length).unwrap_or(0));
             reader.read_to_end(&mut bytes).map_err(unreadable)?;
             return Ok(State::Bytes(bytes));
@@ -255,8 +257,8 @@ mod tests {
     fn written(content: &Content) -> Body {
         let (blob, state) = (Blob::in_memory(Vec::new()), content.state.clone());
         let state = Box::new(move |out: &mut dyn Write| out.write_all(&state.0));
-        let edition = write(content, state, |bytes, at| blob.write_all_at(bytes, at)).unwrap();
-        Body::new(blob, edition, "written".into())
+        let snapshot_id = write(content, state, |bytes, at| blob.write_all_at(bytes, at)).unwrap();
+        Body::new(blob, snapshot_id, "written".into())
     }
 
     #[test]
@@ -266,7 +268,7 @@ mod tests {
             let content = content(result, state);
             let streamed = written(&content);
             let bytes = streamed.read(0, u64::MAX).unwrap();
-            assert_eq!(streamed.edition.checksum, crc32c::crc32c(&bytes));
+            assert_eq!(streamed.snapshot_id.checksum, crc32c::crc32c(&bytes));
             assert_eq!(Content::decode(&bytes).unwrap(), content, "as the releases read it");
             for verified in [streamed.verify().unwrap(), Verified::of(&content)] {
                 let State::Bytes(state) = verified.load(None).unwrap() else { panic!("there is no loader") };
@@ -278,17 +280,18 @@ mod tests {
     #[test]
     fn a_body_that_is_cut_or_bent_anywhere_or_of_another_slot_is_refused() {
         let body = written(&content(2, 20));
-        let (bytes, edition) = (body.read(0, u64::MAX).unwrap(), body.edition);
-        let refusal =
-            |bytes, edition| Body::new(Blob::in_memory(bytes), edition, "x".into()).verify().unwrap_err();
+        let (bytes, snapshot_id) = (body.read(0, u64::MAX).unwrap(), body.snapshot_id);
+        let refusal = |bytes, snapshot_id| {
+            Body::new(Blob::in_memory(bytes), snapshot_id, "x".into()).verify().unwrap_err()
+        };
         for at in 0..bytes.len() {
-            refusal(bytes[..at].to_vec(), edition);
+            refusal(bytes[..at].to_vec(), snapshot_id);
             Body::in_memory(bytes[..at].to_vec(), Slot(9), "x".into()).verify().unwrap_err();
             let mut bent = bytes.clone();
             bent[at] ^= 1;
-            assert_eq!(refusal(bent, edition), "snapshot x: its content fails its checksum");
+            assert_eq!(refusal(bent, snapshot_id), "snapshot x: its content fails its checksum");
         }
-        assert!(refusal(bytes, Edition { slot: Slot(8), ..edition }).contains("not a snapshot"));
+        assert!(refusal(bytes, SnapshotId { slot: Slot(8), ..snapshot_id }).contains("not a snapshot"));
     }
 
     #[test]

@@ -79,13 +79,13 @@ impl Backup {
             let found: [u8; snapshot::HEADER_BYTES] = read_at(&file, at)?;
             let [slot, bytes] = [24, 32].map(|offset| u64::from_le_bytes(field(&found, offset)));
             let (start, size) = (at + found.len() as u64, bytes.saturating_add(found.len() as u64));
-            let edition =
+            let snapshot_id =
                 snapshot::read_header(owner, part, Slot(slot), &found, size).map_err(|it| damaged(&it))?;
             at = at.checked_add(size).filter(|&end| end <= length).ok_or_else(truncated)?;
             let body =
-                Body::new(Blob::in_file(file.try_clone()?, start), edition, format!("of group {part}"));
+                Body::new(Blob::in_file(file.try_clone()?, start), snapshot_id, format!("of group {part}"));
             parts.push((Slot(slot), body.verify().map_err(|it| damaged(&it))?.state()));
-            sum = crc32c::crc32c_append(sum, &edition.checksum.to_le_bytes());
+            sum = crc32c::crc32c_append(sum, &snapshot_id.checksum.to_le_bytes());
         }
         if at != length {
             return Err(damaged(&Unusable::Length { found: length, expected: at }));

@@ -6,7 +6,7 @@ use serde::{Serialize, Serializer};
 use serde_json::json;
 use spec::{Membership, ServerId, ServerSet};
 
-use super::{Standing, Status};
+use super::{ServerRole, Status};
 
 /// The health of a whole cluster, as seen by the party that queried its servers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -115,7 +115,7 @@ impl Verdict {
             answers.iter().filter(|status| is(status)).map(|status| ServerId(status.server)).collect()
         };
         let (answered, voting) = (those(|_| true), those(Status::votes));
-        let has_leader = !those(|status| status.role == Standing::Leading).is_empty();
+        let has_leader = !those(|status| status.role == ServerRole::Leading).is_empty();
         let needed = match has_leader {
             true => phase2_quorum,
             false => phase1_quorum.max(phase2_quorum),
@@ -316,14 +316,14 @@ impl Serialize for Verdict {
 mod tests {
     use super::*;
     use crate::telemetry::sample::status;
-    use Standing::{Follower, Isolated, Joining, Leading, Preparing, Recovering, Removed};
+    use ServerRole::{Follower, Isolated, Joining, Leading, Preparing, Recovering, Removed};
 
     fn first(servers: u8) -> Membership {
         Membership::of((0..servers).map(ServerId).collect())
     }
 
     /// Statuses of servers with the given roles and membership.
-    fn answers(membership: &Membership, roles: &[Standing]) -> Vec<Status> {
+    fn answers(membership: &Membership, roles: &[ServerRole]) -> Vec<Status> {
         let of = |(server, &role)| Status {
             server,
             role,
@@ -335,7 +335,7 @@ mod tests {
     }
 
     /// The verdict when servers with these roles answer and the others are down.
-    fn verdict(membership: &Membership, roles: &[Standing]) -> (Health, String) {
+    fn verdict(membership: &Membership, roles: &[ServerRole]) -> (Health, String) {
         let verdict = Verdict::of(membership.voters.len().into(), &answers(membership, roles));
         (verdict.health(), verdict.to_string())
     }

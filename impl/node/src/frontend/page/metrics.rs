@@ -6,7 +6,7 @@ use std::fmt::Error;
 use leasehold_engine::storage::usage::BytesOnDisk;
 use leasehold_engine::support::clock::Rates;
 use leasehold_engine::telemetry::{BOUNDS_S, GroupReport, Histogram, PeerReport, Report, reason_name};
-use leasehold_engine::wire::status::{Standing, Status};
+use leasehold_engine::wire::status::{ServerRole, Status};
 use leasehold_store::kv::Usage;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding;
@@ -118,7 +118,7 @@ fn health(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> 
 
 /// A stalled server's status is old, and the others have replaced it.
 fn leads(report: &Report, status: &Status) -> bool {
-    report.stalled.is_none() && status.role == Standing::Leading
+    report.stalled.is_none() && status.role == ServerRole::Leading
 }
 
 fn groups(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {

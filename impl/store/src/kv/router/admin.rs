@@ -102,10 +102,11 @@ impl<G: Groups> Router<G> {
     }
 
     /// Founds a group with these members. Returns its number; none if all numbers are used.
-    pub async fn found(&self, foundation: Vec<u8>) -> Result<Option<GroupId>, Error> {
+    pub async fn found(&self, initial_epoch: Vec<u8>) -> Result<Option<GroupId>, Error> {
         loop {
             let group = self.read_directory(|directory| directory.groups);
-            let is_founded = self.regroup(Change::Found { group, foundation: foundation.clone() }).await?;
+            let is_founded =
+                self.regroup(Change::Found { group, initial_epoch: initial_epoch.clone() }).await?;
             if is_founded || group == self.read_directory(|directory| directory.groups) {
                 return Ok(is_founded.then_some(group));
             }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use leasehold_engine::handlers::Replica;
 use leasehold_engine::state_machine::{Extension, StateMachine};
-use leasehold_engine::wire::members::{Foundation, name};
+use leasehold_engine::wire::members::{InitialEpoch, name};
 use leasehold_store::kv::{Question, Reply, Store};
 use spec::shard::{DIRECTORY, GroupId, Partition};
 use spec::{Epoch, Membership, ServerId, ServerSet, Slot};
@@ -77,9 +77,9 @@ impl Topology {
             return;
         }
         let before = (self.groups.len(), self.closed.len());
-        for (group, foundation) in (self.initial_groups..groups).zip(store.founded_groups()) {
+        for (group, initial_epoch) in (self.initial_groups..groups).zip(store.founded_groups()) {
             // Who of them votes is seen when the first of them starts the group.
-            let founders = || Foundation::decode(foundation).map_or(ServerSet::EMPTY, |it| it.members());
+            let founders = || InitialEpoch::decode(initial_epoch).map_or(ServerSet::EMPTY, |it| it.members());
             self.groups.entry(group).or_insert_with(|| (Slot::NONE, Membership::of(founders())));
         }
         self.groups.retain(|group, _| !removed.contains(group));

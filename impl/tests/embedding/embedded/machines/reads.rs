@@ -8,7 +8,7 @@ use leasehold::Error;
 use leasehold::node::Node;
 use leasehold::spec::{LocalTime, Slot};
 use leasehold::state_machine::StateMachine;
-use leasehold::status::Standing;
+use leasehold::status::ServerRole;
 use leasehold_engine::host::NodeError;
 
 use super::Counters;
@@ -23,7 +23,7 @@ impl Counters {
         all
     }
 
-    fn with_role(&self, role: Standing) -> u8 {
+    fn with_role(&self, role: ServerRole) -> u8 {
         wait_for("a server has that role", || {
             (0..3).find(|id| self.nodes[id].status().is_some_and(|it| it.role == role))
         })
@@ -42,7 +42,7 @@ fn poll_once<T>(future: impl Future<Output = T>) -> Poll<T> {
 #[test]
 fn a_query_runs_at_its_callers_server_and_not_at_all_once_its_future_is_dropped() {
     let all = Counters::steady(1);
-    for id in [all.with_role(Standing::Follower), all.with_role(Standing::Leading)] {
+    for id in [all.with_role(ServerRole::Follower), all.with_role(ServerRole::Leading)] {
         let (node, knobs) = (&all.nodes[&id], &all.knobs[&id]);
         knobs.hang_in("query");
         let first = node.read("count");
@@ -62,7 +62,7 @@ fn a_query_runs_at_its_callers_server_and_not_at_all_once_its_future_is_dropped(
 #[test]
 fn a_follower_whose_machine_hangs_in_an_update_forwards_queries_and_lets_fresh_reads_wait() {
     let all = Counters::steady(1);
-    let (follower, leader) = (all.with_role(Standing::Follower), all.with_role(Standing::Leading));
+    let (follower, leader) = (all.with_role(ServerRole::Follower), all.with_role(ServerRole::Leading));
     all.knobs[&follower].hang_in("apply");
     all.add(leader, 1);
     std::thread::scope(|scope| {

@@ -8,7 +8,7 @@ use leasehold::backup;
 use leasehold::data::{self, Recover};
 use leasehold::node::Node;
 use leasehold::spec::{ServerId, Slot};
-use leasehold::status::Standing;
+use leasehold::status::ServerRole;
 use leasehold_engine::host::NodeError;
 use leasehold_engine::host::reason::Reason;
 use leasehold_engine::server::Stopped;
@@ -64,7 +64,7 @@ fn a_leader_whose_machine_hangs_hands_over_and_says_that_it_does_not_serve() {
         let other = (leader + 1) % 3;
         all.knobs[&leader].hang_in(method);
         all.add(other, usize::from(method == "apply"));
-        wait_until("another leads", || all.nodes[&leader].status().unwrap().role != Standing::Leading);
+        wait_until("another leads", || all.nodes[&leader].status().unwrap().role != ServerRole::Leading);
         all.nodes[&other].read("").wait().unwrap();
         wait_until("it says so", || method != "apply" || !all.nodes[&leader].is_serving());
         all.knobs[&leader].hang_in("");
