@@ -100,7 +100,7 @@ impl Actor for Process {
                 out.broadcast(servers, &Message::Put(state.request, state.version));
             }
             Self::Reader { writes_back: true, .. } if seen.is_some() => {
-                out.broadcast(servers, &Message::Put(state.request, state.version))
+                out.broadcast(servers, &Message::Put(state.request, state.version));
             }
             Self::Reader { .. } => {
                 state.results.push(std::mem::take(&mut state.version));

@@ -55,15 +55,13 @@ impl<W: Array<u64>> Messages<W> {
         self.zip(other, |own, other| own & !other)
     }
 
-    /// Plain loops, because a debug build does not inline the adapters of arrays.
     #[inline]
     fn zip(&self, other: &Self, join: impl Fn(u64, u64) -> u64) -> Self {
         let (mut joined, mut used) = (W::default(), 0);
         joined.set_len(self.0.as_ref().len().max(other.0.as_ref().len()));
-        let words = joined.as_mut();
-        for at in 0..words.len() {
-            words[at] = join(self.word(at), other.word(at));
-            used = if words[at] == 0 { used } else { at + 1 };
+        for (at, word) in joined.as_mut().iter_mut().enumerate() {
+            *word = join(self.word(at), other.word(at));
+            used = if *word == 0 { used } else { at + 1 };
         }
         joined.set_len(used);
         Self(joined)

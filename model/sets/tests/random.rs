@@ -58,7 +58,7 @@ impl Table {
         for command in commands {
             match *command {
                 Command::Send(further, message) => {
-                    out.send(((usize::from(id) + further) % self.actors).into(), message)
+                    out.send(((usize::from(id) + further) % self.actors).into(), message);
                 }
                 Command::SetTimer => out.set_timer((), model_timeout()),
                 Command::CancelTimer => out.cancel_timer(()),

@@ -3,8 +3,6 @@
 use leasehold_engine::server::Environment;
 use leasehold_engine::server::{Server, Stopped};
 use leasehold_engine::state_machine::StateMachine;
-use leasehold_engine::support::clock::Clock;
-use leasehold_transport::Network;
 
 use super::background::Spawn;
 use super::entry::encode;

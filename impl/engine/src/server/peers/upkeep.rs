@@ -3,7 +3,6 @@
 
 use std::net::SocketAddr;
 
-use leasehold_transport::Network;
 use spec::internal::switch::Stage;
 use spec::internal::timeouts;
 use spec::{Command, Input, LocalTime, ServerId, ServerSet, Slot};

@@ -1,7 +1,6 @@
 //! Collects commands and reads over all datagrams of a step. A leader's updates then share slots, and its reads share a round. To the
 //! handlers, an input that waits here is still on its way.
 
-use leasehold_transport::Network;
 use spec::{Command, Input};
 
 use crate::handlers::bundle;

@@ -1,7 +1,6 @@
 //! Transfer of leadership: on request, before a stop, from a state machine that hangs or is in doubt, from slow links, and to spread
 //! the groups' leaders over the servers.
 
-use leasehold_transport::Network;
 use litemap::LiteMap;
 use spec::internal::handover::{self, Handover};
 use spec::internal::timeouts;
