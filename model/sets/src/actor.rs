@@ -54,7 +54,7 @@ impl<H: Clone + Debug + Hash + PartialEq + Safe> History for H {}
 pub struct Options {
     /// One by default.
     pub threads: usize,
-    /// The search stops when it takes about so much memory: 4 GiB by default.
+    /// The search stops when the whole process takes so much memory: 4 GiB by default.
     pub max_bytes: usize,
     /// The search stops after so long: ten minutes by default.
     pub timeout: Duration,

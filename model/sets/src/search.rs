@@ -24,8 +24,8 @@ pub trait Judge<'a, P: Protocol> {
     /// Checks the set that `expander` has saturated last. [`Search::chain`] finds the way there from the number of the `expansion`.
     fn inspect(&mut self, expander: &mut Expander<'a, P>, set: &Set<P>, expansion: u32);
 
-    /// Is told now and then how many sets wait or are kept to cover others, and the bytes of the search.
-    fn on_progress(&mut self, held: usize, bytes: usize);
+    /// Is told now and then about how many bytes the search takes.
+    fn on_progress(&mut self, bytes: usize);
 
     /// Is called when the thread has no more to expand.
     fn finish(&mut self) {}
@@ -204,6 +204,6 @@ impl<'a, P: Protocol, J: Judge<'a, P>> Worker<'_, 'a, P, J> {
         (self.transitions, self.expanded) = (0, 0);
         let held = agenda.add(self.outgoing.drain()) + part.pending.len() + part.expanded.sets().len();
         let bytes = held * size_of::<Pending<P::Layout>>() + sets.bytes() + links.count() * size_of::<Link>();
-        self.judge.on_progress(held, bytes);
+        self.judge.on_progress(bytes);
     }
 }

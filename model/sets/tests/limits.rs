@@ -1,6 +1,7 @@
 //! Models without end, and very large ones.
 
 use std::borrow::Cow;
+use std::hash::{Hash, Hasher};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -76,6 +77,42 @@ fn a_model_without_end_meets_either_limit_and_never_passes() {
             assert!(report.starts_with("anything: UNKNOWN\n") && report.contains(words), "{report}");
         }
     }
+}
+
+/// A megabyte that the state's hash leaves out, as stateright's own example of Raft leaves out its buffer.
+#[derive(Clone, PartialEq, Debug)]
+struct Unhashed(Vec<u8>);
+
+impl Hash for Unhashed {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
+struct Hoarder;
+
+impl Actor for Hoarder {
+    type Msg = ();
+    type State = (u32, Unhashed);
+    type Timer = ();
+    type Random = ();
+    type Storage = ();
+
+    fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> Self::State {
+        out.set_timer((), model_timeout());
+        (0, Unhashed(vec![1; 1 << 20]))
+    }
+
+    fn on_timeout(&self, _: Id, state: &mut Cow<'_, Self::State>, (): &(), out: &mut Out<Self>) {
+        state.to_mut().0 += 1;
+        out.set_timer((), model_timeout());
+    }
+}
+
+#[test]
+fn the_memory_limit_counts_what_a_hash_leaves_out() {
+    let model = ActorModel::new((), ()).actor(Hoarder);
+    let model = model.within_boundary(|(), whole| whole.actor_states[0].0 < 1_000);
+    let verdict = check(model, Options { max_bytes: 100 << 20, ..only_sets() }).unwrap();
+    assert_eq!(verdict.limit, Some(Limit::Memory(100 << 20)));
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! Evaluates a model's properties and boundary on the combinations of states in each set.
 
 use std::mem::{replace, take};
-use std::sync::atomic::Ordering::Relaxed;
 
 use foldhash::{HashMap, HashSet};
 use stateright::Model;
@@ -35,7 +34,6 @@ impl<'a, A: Checkable, C, H: History> Inspector<'a, A, C, H> {
     fn add(&mut self, product: &[SetId], is_within: bool) {
         if !self.products.contains_key(product) {
             self.evaluate(&mut Vec::new(), product, is_within, self.composer.check.model.max_crashes);
-            self.composer.check.count_bytes(80 + size_of_val(product));
             self.products.insert(product.into(), is_within);
         }
     }
@@ -118,12 +116,8 @@ impl<'a, A: Checkable, C, H: History> Judge<'a, Steps<'a, A, C, H>> for Inspecto
         }
     }
 
-    fn on_progress(&mut self, held: usize, bytes: usize) {
-        let (check, evaluated) = (self.composer.check, self.evaluated.capacity() * size_of::<Wide>());
-        // A held set has its messages on the heap and in an index, and its lists have room to grow.
-        let beside = held * (100 + check.actions.all.count() / 4);
-        check.watch.search_bytes.fetch_max(bytes + beside + evaluated, Relaxed);
-        check.watch_limits();
+    fn on_progress(&mut self, _: usize) {
+        self.composer.check.watch_limits();
     }
 
     fn finish(&mut self) {

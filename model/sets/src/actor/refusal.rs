@@ -1,7 +1,7 @@
 //! The models that state sets cannot check.
 
 /// Why a model gets no verdict. stateright's own checker has none of these limits.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+#[derive(Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Refusal {
     #[error("state sets cannot check an ordered network, only Network::new_unordered_duplicating")]
@@ -22,4 +22,11 @@ pub enum Refusal {
     StartOutsideBoundary,
     #[error("no run confirms the discovery of {0:?}: the model reads the network, or is not deterministic")]
     NoRun(&'static str),
+}
+
+/// The whole sentence, because `unwrap` and a `main` that returns an error print this.
+impl std::fmt::Debug for Refusal {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{self}")
+    }
 }

@@ -10,7 +10,9 @@ use super::{Checkable, History, Limit, Options, Progress, Refusal, Run};
 use super::{judge::Inspector, plain, steps::Steps};
 use crate::{expand::Expander, messages::Messages, search::Search};
 
-const REPORT_SECONDS: u64 = 2;
+/// How often the limits are looked at, and how often the progress is reported.
+const WATCH_MILLIS: u64 = 10;
+const REPORT_MILLIS: u64 = 2000;
 
 /// Is set once a property has a discovery: to the expansion and the actors' states, unless the plain search has found it.
 type Sighting = OnceLock<Option<(u32, Vec<u32>)>>;
@@ -23,16 +25,16 @@ pub(super) struct Check<'a, A: Checkable, C, H: History> {
     /// A message has the number of its delivery.
     pub(super) actions: Interner<Action<A>>,
     pub(super) sightings: Vec<Sighting>,
-    pub(super) watch: Watch,
+    watch: Watch,
     options: Options,
     begun: Instant,
 }
 
 #[derive(Default)]
-pub(super) struct Watch {
-    table_bytes: AtomicUsize,
-    pub(super) search_bytes: AtomicUsize,
-    reports: AtomicU64,
+struct Watch {
+    /// When the limits were last looked at, in milliseconds since the start.
+    watched: AtomicU64,
+    peak_bytes: AtomicUsize,
     is_tracing: AtomicBool,
     early_end: OnceLock<Result<Limit, Refusal>>,
 }
@@ -80,20 +82,20 @@ impl<'a, A: Checkable, C, H: History> Check<'a, A, C, H> {
     }
 
     fn progress(&self) -> Progress {
-        let bytes = self.watch.table_bytes.load(Relaxed) + self.watch.search_bytes.load(Relaxed);
+        let bytes = memory_stats::memory_stats().map_or(0, |memory| memory.physical_mem);
+        let bytes = self.watch.peak_bytes.fetch_max(bytes, Relaxed).max(bytes);
         let (sets, actor_states) = (self.search.expanded(), self.states.all.count());
         Progress { sets, actor_states, bytes, elapsed: self.begun.elapsed() }
     }
 
-    pub(super) fn count_bytes(&self, more: usize) {
-        self.watch.table_bytes.fetch_add(more, Relaxed);
-    }
-
     /// Reports the progress if that is due, and stops the search at a limit.
     pub(super) fn watch_limits(&self) {
-        let (progress, reports) = (self.progress(), &self.watch.reports);
-        let due = progress.elapsed.as_secs() / REPORT_SECONDS;
-        if due > reports.load(Relaxed) && due > reports.fetch_max(due, Relaxed) {
+        let now = u64::try_from(self.begun.elapsed().as_millis()).unwrap_or(u64::MAX);
+        if now < self.watch.watched.load(Relaxed) + WATCH_MILLIS {
+            return;
+        }
+        let progress = self.progress();
+        if now / REPORT_MILLIS > self.watch.watched.fetch_max(now, Relaxed) / REPORT_MILLIS {
             (self.options.on_progress)(progress);
         }
         if progress.bytes > self.options.max_bytes {

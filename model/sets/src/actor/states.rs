@@ -9,7 +9,7 @@ use stateright::Model;
 use stateright::actor::{Actor, ActorModelAction, ActorModelState, Envelope, Network, RandomChoices, Timers};
 
 use super::{Check, Checkable, History};
-use crate::hash::{deep_size, fingerprint, wide_hash};
+use crate::hash::{fingerprint, wide_hash};
 use crate::layout::{Layout, Plain};
 
 /// The layout of an actor model: any number of actors and messages, and nothing shared.
@@ -56,24 +56,22 @@ pub(super) struct Interner<T> {
     by_hash: Mutex<HashMap<u64, SmallVec<usize, 1>>>,
 }
 
-impl<T> Interner<T> {
+impl<T: Hash + PartialEq> Interner<T> {
     pub(super) fn new() -> Self {
         Self { all: boxcar::Vec::new(), by_hash: Mutex::default() }
+    }
+
+    /// The number of a value.
+    pub(super) fn intern(&self, value: T) -> usize {
+        let hash = fingerprint(&value);
+        let mut by_hash = self.by_hash.lock().expect("no panics while held");
+        let alike = by_hash.entry(hash).or_default();
+        let known = alike.iter().copied().find(|&number| self.all[number] == value);
+        known.unwrap_or_else(|| *alike.push_mut(self.all.push(value)))
     }
 }
 
 impl<A: Checkable, C, H: History> Check<'_, A, C, H> {
-    /// The number of a value. A new one counts towards the memory, where a collection takes several times the bytes of its items.
-    pub(super) fn intern<T: Hash + PartialEq>(&self, interner: &Interner<T>, value: T) -> usize {
-        let hash = fingerprint(&value);
-        let mut by_hash = interner.by_hash.lock().expect("no panics while held");
-        let alike = by_hash.entry(hash).or_default();
-        alike.iter().copied().find(|&number| interner.all[number] == value).unwrap_or_else(|| {
-            self.count_bytes(2 * size_of::<T>() + 4 * deep_size(&value) + 64);
-            *alike.push_mut(interner.all.push(value))
-        })
-    }
-
     /// The number of one actor's state.
     pub(super) fn state_of(&self, whole: &ActorModelState<A, H>, actor: usize) -> u32 {
         let local = Local {
@@ -84,7 +82,7 @@ impl<A: Checkable, C, H: History> Check<'_, A, C, H> {
             is_crashed: whole.crashed[actor],
             storage: whole.actor_storages[actor].clone(),
         };
-        u32::try_from(self.intern(&self.states, local)).expect("there are fewer than 2^32 states")
+        u32::try_from(self.states.intern(local)).expect("there are fewer than 2^32 states")
     }
 
     /// Numbers the messages in a network, as their deliveries. Returns those whose recipients exist.
@@ -92,7 +90,7 @@ impl<A: Checkable, C, H: History> Check<'_, A, C, H> {
         let mut envelopes: Vec<_> = network.iter_all().collect();
         envelopes.sort_unstable();
         let numbers = envelopes.into_iter().filter_map(|Envelope { src, dst, msg }| {
-            let number = self.intern(&self.actions, ActorModelAction::Deliver { src, dst, msg: msg.clone() });
+            let number = self.actions.intern(ActorModelAction::Deliver { src, dst, msg: msg.clone() });
             (usize::from(dst) < self.model.actors.len()).then_some(number)
         });
         numbers.collect()

@@ -3,12 +3,10 @@
 use stateright::Model;
 use stateright::actor::{ActorModelAction, Envelope};
 
-use super::states::{Action, Actors, Composer, LocalOf};
+use super::states::{Action, Actors, Composer};
 use super::{Check, Checkable, History, Refusal};
 use crate::protocol::{PartId, Protocol, Set, Step};
 
-/// About what a thread's tables take for a state or for a step.
-const ENTRY_BYTES: usize = 250;
 /// Enough parts for the threads. Many more would each hold one set, and slow the agenda.
 const PARTS_PER_SUM: u64 = 32;
 
@@ -57,10 +55,9 @@ impl<'a, A: Checkable, C, H: History> Protocol for Steps<'a, A, C, H> {
         self.inputs.resize(self.inputs.len().max(state as usize + 1), None);
         inputs.extend_from_slice(self.inputs[state as usize].get_or_insert_with(|| {
             let (check, mut actions) = (self.composer.check, Vec::new());
-            check.count_bytes(ENTRY_BYTES + 2 * size_of::<LocalOf<A>>() + check.actions.all.count() / 4);
             self.composer.with(state, |whole| check.model.actions(whole, &mut actions));
             actions.retain(|action| actor_of::<A>(action) == actor);
-            actions.into_iter().map(|action| check.intern(&check.actions, action)).collect()
+            actions.into_iter().map(|action| check.actions.intern(action)).collect()
         }));
     }
 
@@ -74,7 +71,7 @@ impl<'a, A: Checkable, C, H: History> Protocol for Steps<'a, A, C, H> {
         let (to, sent) = (check.state_of(&after, actor), check.messages_of(&after.network));
         let is_within = self.composer.with(to, |whole| Model::within_boundary(check.model, whole));
         let step = Step { to, sent, class: None, action, note: is_within };
-        (to != state || !step.sent.is_empty()).then_some(step).inspect(|_| check.count_bytes(ENTRY_BYTES))
+        (to != state || !step.sent.is_empty()).then_some(step)
     }
 
     fn notice(&mut self, actor: usize, step: &Step<Self>) -> Option<()> {

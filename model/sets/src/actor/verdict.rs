@@ -24,7 +24,7 @@ pub struct Progress {
     pub sets: usize,
     /// The different states of single actors.
     pub actor_states: usize,
-    /// An estimate of the search's memory.
+    /// The most resident memory that the whole process has had during the search.
     pub bytes: usize,
     pub elapsed: Duration,
 }
@@ -32,7 +32,7 @@ pub struct Progress {
 impl fmt::Display for Progress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (Self { sets, actor_states, elapsed, .. }, mib) = (self, self.bytes.div_ceil(1 << 20));
-        write!(f, "{sets} state sets of {actor_states} actor states, in {elapsed:.1?} and about {mib} MiB")
+        write!(f, "{sets} state sets of {actor_states} actor states, in {elapsed:.1?} and {mib} MiB")
     }
 }
 
