@@ -13,8 +13,8 @@
 //!   and the guards of `spec/proof/recover.machine`.
 //! - [`guards`] names the guards and the other failures: an action that changes the state differently than in the machine,
 //!   and a violated assumption about disks or clocks.
-//! - [`exercise`] makes each guard reject something, so that none can be lost unnoticed.
-//! - [`interpret`] evaluates the file's terms over finite structures, and [`history`] tracks the machine's full state along a
+//! - `system::forgery` makes each guard reject something, so that none can be lost unnoticed.
+//! - [`interpret`] evaluates the file's terms over finite structures, and `system::history` tracks the machine's full state along a
 //!   run. With these, a test (`model/tests/refinement.rs`) checks that steps allowed by the collected facts are allowed by
 //!   the full state, that the file's `set`s produce the state that the servers show, and that steps rejected here are
 //!   rejected there by the same guard.
@@ -25,7 +25,6 @@ mod bookkeeping;
 mod claim;
 mod counting;
 pub(crate) mod evidence;
-pub mod exercise;
 pub(crate) mod fault;
 pub mod global;
 pub mod guards;
@@ -53,7 +52,7 @@ use fault::Fault;
 use global::Surroundings;
 pub use global::Whole;
 pub use guards::{Guard, Outside, Refused};
-use judge::Judge;
+pub(crate) use judge::Judge;
 
 /// The proved machine, parsed from its file.
 ///

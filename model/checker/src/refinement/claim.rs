@@ -16,7 +16,7 @@ impl Step<'_> {
 
 impl Machine {
     /// Judges a claim by the slots that were reported to the view or are committed here.
-    pub(super) fn claim(&self, step: &Step<'_>, of: View) -> Verdict {
+    pub(crate) fn claim(&self, step: &Step<'_>, of: View) -> Verdict {
         let (history, leads) = (step.is.replica.history(), leading(step.is, of));
         let mut case = Case::new("claim", Asked::Alone, [view(of)]);
         let last = leads.map_or(Slot(self.highest_slot), |leads| leads.reported).max(history.committed());

@@ -213,7 +213,7 @@ impl Guards {
     }
 
     /// Checks whether the known facts allow an action.
-    pub(super) fn judge(&self, case: Case) -> Verdict {
+    pub(crate) fn judge(&self, case: Case) -> Verdict {
         if let Some(&known) = self.known.read().expect("no panics while held").get(&case) {
             return known;
         }

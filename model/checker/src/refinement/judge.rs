@@ -16,7 +16,7 @@ use crate::state::{Choice, NOW, Node};
 use crate::step::{Event, Input, durability};
 
 /// Judges the actions of one step, in their order.
-pub(super) struct Judge<'a> {
+pub(crate) struct Judge<'a> {
     pub(crate) machine: &'a Machine,
     pub(crate) step: &'a Step<'a>,
     pub(super) acts: &'a [Taken],
@@ -39,7 +39,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Checks every action, and the machine's assumptions.
-    pub(super) fn judge(&mut self) -> Verdict {
+    pub(crate) fn judge(&mut self) -> Verdict {
         self.disk()?;
         for (when, act) in self.acts {
             match when {
@@ -302,7 +302,7 @@ impl<'a> Judge<'a> {
 
     /// Checks a slip of the server's clock against its own lease. The model lets a clock slip only while every other leader doubts
     /// it. A leader cannot doubt its own clock; it doubts all others instead, and then has no quorum.
-    pub(super) fn slips(&self, faults: &[Fault]) -> Verdict {
+    pub(crate) fn slips(&self, faults: &[Fault]) -> Verdict {
         let (step, me) = (self.step, server(self.step.me()));
         let Role::Leading(leading) = step.was.replica.role() else { return Ok(()) };
         if !faults.iter().any(|fault| matches!(fault, Fault::Slip { .. })) {

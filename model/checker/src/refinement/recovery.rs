@@ -81,7 +81,7 @@ impl Step<'_> {
     }
 
     /// The reports of the Told that arrived.
-    pub(super) fn told(&self) -> &[Report<Value>] {
+    pub(crate) fn told(&self) -> &[Report<Value>] {
         match self.arrived() {
             Some((_, Message::DiskLoss(DiskLoss::Told { reports, .. }))) => reports,
             _ => &[],
@@ -91,7 +91,7 @@ impl Step<'_> {
 
 impl Machine {
     /// Checks the guards of a step's actions in the machine for lost disks.
-    pub(super) fn recovery_guards(&self, step: &Step<'_>, faults: &[Fault], acts: &[Taken]) -> Verdict {
+    pub(crate) fn recovery_guards(&self, step: &Step<'_>, faults: &[Fault], acts: &[Taken]) -> Verdict {
         for fault in faults {
             match *fault {
                 Fault::Tell { to } => self.tells(step, to)?,

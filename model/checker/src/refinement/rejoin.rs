@@ -56,7 +56,7 @@ impl Step<'_> {
 
 impl Machine {
     /// Checks the guards of a step's attempts, and of its part in a recovery.
-    pub(super) fn rejoin_guards(&self, step: &Step<'_>, faults: &[Fault], acts: &[Taken]) -> Verdict {
+    pub(crate) fn rejoin_guards(&self, step: &Step<'_>, faults: &[Fault], acts: &[Taken]) -> Verdict {
         for fault in faults {
             match *fault {
                 Fault::Tell { to } => step.reports_to(to).try_for_each(|said| self.report(step, to, said))?,
@@ -80,7 +80,7 @@ impl Machine {
     }
 
     /// A server can vouch for its disk only in the epoch that it is in. The guard `noted` is checked where the question is sent.
-    pub(super) fn report(&self, step: &Step<'_>, to: ServerId, (of, term): (Slot, Span)) -> Verdict {
+    pub(crate) fn report(&self, step: &Step<'_>, to: ServerId, (of, term): (Slot, Span)) -> Verdict {
         let (me, was, (slow, fast)) = (server(step.me()), &step.was.replica, self.rates());
         let epoch = self.guards.memberships.epoch(of);
         let asked = Asked::These(&["active", "repaired", "term"]);

@@ -1,4 +1,4 @@
-//! Checks that each guard rejects something. Along random walks of the correct handlers, actions are forged with other views,
+//! Checks that each guard of the refinement rejects something. Along random walks of the correct handlers, actions are forged with other views,
 //! slots, rounds, values, quorums and expiry times. A guard that rejects none of them is ineffective, and fails the check.
 //!
 //! The default check does not run this. Its functions are `#[inline]`, so that only the crates that call them compile them.
@@ -8,12 +8,12 @@ use std::sync::OnceLock;
 
 use spec::{ServerId, ServerSet, Slot, Span, View};
 
-use super::Judge;
-use super::abstraction::{Step, view_of};
-use super::act::{Act, Taken, When};
-use super::fault::Fault;
-use super::global::Whole;
-use super::guards::{Guard, Refused};
+use crate::refinement::Judge;
+use crate::refinement::abstraction::{Step, view_of};
+use crate::refinement::act::{Act, Taken, When};
+use crate::refinement::fault::Fault;
+use crate::refinement::global::Whole;
+use crate::refinement::guards::{Guard, Refused};
 use crate::scope::{self, Reductions, SHORT_CLOCKS, Scope};
 use crate::state::{Choice, NOW, State};
 use crate::step::Input;
