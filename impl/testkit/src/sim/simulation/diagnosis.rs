@@ -64,9 +64,10 @@ pub(super) fn explain(subject: &Rc<Subject>, found: &Case) -> Explanation {
     if let Some(restarted) = with_restarts(subject, &case) {
         case = smallest(subject, restarted);
     }
-    let mut needs_time = false;
-    if is_nondeterministic(&case) && fails_again(subject, &case, &case.steps).is_none() {
-        needs_time = true;
+    // A clock of seconds may tick during one attempt, but not during three in a row.
+    let passes = |_| fails_again(subject, &case, &case.steps).is_none();
+    let needs_time = is_nondeterministic(&case) && (0..3).any(passes);
+    if needs_time {
         case = with_one_update(subject, &case).unwrap_or(case);
     }
     let slot = found.steps.iter().rev().find_map(|step| step.plain()?.slot());
