@@ -59,6 +59,13 @@ fn a_read_of_an_executor_that_is_no_member_may_fail_while_no_leader_executes() {
     run(761).unwrap_or_else(|failure| panic!("{failure}"));
 }
 
+/// With this seed, a server leaves a group while a bundle of its program is in flight there.
+#[needs::long]
+#[test]
+fn a_bundle_that_a_former_member_passes_on_is_not_refused() {
+    run(968_023_089).unwrap_or_else(|failure| panic!("{failure}"));
+}
+
 /// With this seed, one group of a healthy server votes for a second under load, while it waits for a snapshot.
 #[needs::long]
 #[test]

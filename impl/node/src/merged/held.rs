@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use leasehold_engine::handlers::bundle;
 use leasehold_engine::handlers::payload::Payload;
 use leasehold_engine::host::INDEX_QUERY;
 use leasehold_engine::server::{Admission, Asker};
@@ -22,7 +23,8 @@ const QUESTION_BYTES: usize = 512;
 /// Refuses the requests of a client that does not know of the layer, and diverts those that may have to wait.
 pub(super) fn gate(ask: &RequestKind) -> Admission {
     match ask {
-        RequestKind::Update(update) if !is_ours(&update.value.0) => Admission::Refuse,
+        // A server that has left a group passes on the bundles that it had begun.
+        RequestKind::Update(update) if !bundle::updates(&update.value.0).all(is_ours) => Admission::Refuse,
         RequestKind::Read(query) | RequestKind::ReadStale(query)
             if !is_ours(&query.0) && !is_probe(&query.0) =>
         {
