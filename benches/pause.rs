@@ -9,7 +9,8 @@ use leasehold_testbed::load::Traced;
 /// The longest gap between completions would understate an outage: a server that learns a chosen value late answers its client
 /// while nothing new can be chosen.
 pub(crate) fn longest(trace: &[Traced], end: Duration) -> Duration {
-    let mut operations: Vec<_> = trace.iter().map(|it| (it.meant + it.latency, it.meant)).collect();
+    let mut operations: Vec<_> =
+        trace.iter().map(|operation| (operation.meant + operation.latency, operation.meant)).collect();
     operations.push((end, end));
     operations.sort_unstable();
     let (mut longest, mut latest_start) = (Duration::ZERO, Duration::ZERO);

@@ -77,8 +77,8 @@ fn table(columns: &[Figures]) -> Table {
     row("export, s", &|it| format!("{:.2}", it.export.as_secs_f64()));
     row("import, s", &|it| format!("{:.2}", it.import.as_secs_f64()));
     row("updates/s", &|it| format!("{:.0}", it.updates_per_second));
-    row("  over the first size's", &|it| {
-        format!("{:.2}", it.updates_per_second / columns[0].updates_per_second)
+    row("  over the first size's", &|column| {
+        format!("{:.2}", column.updates_per_second / columns[0].updates_per_second)
     });
     row("  p99.9, ms", &|it| millis(it.tail));
     table.column_iter_mut().skip(1).for_each(|column| column.set_cell_alignment(CellAlignment::Right));

@@ -320,7 +320,7 @@ impl<R: Protocol> Counterexample<R> {
 
     /// Leaves out each step that the violation does not need.
     fn shortened(mut self) -> Self {
-        let without = |it: &Self, at| it.violation(&[&it.run[..at], &it.run[at + 1..]].concat());
+        let without = |found: &Self, at| found.violation(&[&found.run[..at], &found.run[at + 1..]].concat());
         while let Some(at) = (0..self.run.len()).rfind(|&at| without(&self, at).is_some()) {
             self.run.remove(at);
         }

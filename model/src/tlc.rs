@@ -123,7 +123,7 @@ pub fn constants(scope: &Scope, variant: Variant, reductions: Reductions) -> Vec
             |&size: &u8| rules.is_quorum(&config.founders(), phase, (0..size).map(ServerId).collect());
         (1..=scope.servers).find(makes_quorum).unwrap_or(scope.servers).to_string()
     };
-    let boolean = |it: bool| if it { "TRUE" } else { "FALSE" }.to_string();
+    let boolean = |value: bool| if value { "TRUE" } else { "FALSE" }.to_string();
     let servers = |set: ServerSet| {
         let names: Vec<_> = set.iter().map(|server| server.to_string()).collect();
         format!("{{{}}}", names.join(", "))
@@ -214,7 +214,9 @@ pub fn configuration(scope: &Scope, variant: Variant, reductions: Reductions) ->
         }
     }
     text += "\nSPECIFICATION Spec\nINVARIANTS\n";
-    let wanted = PROPERTIES.iter().filter(|it| variant.violates().is_none_or(|violates| violates == it.name));
+    let wanted = PROPERTIES
+        .iter()
+        .filter(|property| variant.violates().is_none_or(|violates| violates == property.name));
     for property in wanted.filter(|it| has_property(it.name)) {
         let _ = writeln!(text, "    {}", invariant(property.name));
     }

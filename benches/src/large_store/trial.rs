@@ -110,8 +110,8 @@ impl Trial<'_> {
                 if let Some(server) = absent {
                     servers.launch_by(server, Command::new(self.program))?;
                     let goal = leader(&destination)?.applied;
-                    await_status(&destination, "the follower has not caught up", |it| {
-                        it.server == server && it.applied >= goal
+                    await_status(&destination, "the follower has not caught up", |status| {
+                        status.server == server && status.applied >= goal
                     })?;
                 }
                 let output = File::create(backup).map_err(Failure::runtime)?;

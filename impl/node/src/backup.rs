@@ -115,7 +115,7 @@ pub fn salvage<S: StateMachine + 'static>(
     let survivors = Survivors::read(directories)?;
     let mut empty = |group| {
         Some(machine(group))
-            .filter(|it| it.applied().is_none_or(|slot| slot == Slot::NONE))
+            .filter(|machine| machine.applied().is_none_or(|slot| slot == Slot::NONE))
             .ok_or(BackupError::NotEmpty)
     };
     let (first, groups) = (empty(0)?, survivors.groups());

@@ -122,8 +122,16 @@ impl Disk {
     fn examined(directory: &Path, identity: Identity, found: Examination) -> Self {
         let trusts = noted_trusts(directory);
         let snapshots = found.snapshots.into_iter();
-        let snapshots = snapshots.map(|it| {
-            (it.group, Snapshot::File(identity, it.slot, it.path, trusts.get(Some(it.group)).into()))
+        let snapshots = snapshots.map(|snapshot| {
+            (
+                snapshot.group,
+                Snapshot::File(
+                    identity,
+                    snapshot.slot,
+                    snapshot.path,
+                    trusts.get(Some(snapshot.group)).into(),
+                ),
+            )
         });
         let (server, is_whole) =
             (ServerId(identity.server), found.problem.is_none() && !found.records.is_empty());

@@ -151,9 +151,9 @@ impl Verdicts {
             SearchResult { states, sampled, run, unreached, incomplete, .. },
         ): &(Decision, SearchResult)| {
             let run =
-                run.as_ref().map(|it| {
-                let (steps, file) = (it.steps.iter().map(|step| &step.words), self.reports.get(name).map(|it| &it.0));
-                json!({"setting": it.setting, "steps": steps.collect::<Vec<_>>(), "why": it.fault, "file": file})
+                run.as_ref().map(|run| {
+                let (steps, file) = (run.steps.iter().map(|step| &step.words), self.reports.get(name).map(|it| &it.0));
+                json!({"setting": run.setting, "steps": steps.collect::<Vec<_>>(), "why": run.fault, "file": file})
             });
             json!({"name": name, "claim": claim, "states": states, "sampled_runs": sampled, "counterexample": run, "unreached": unreached, "incomplete": incomplete})
         };
@@ -179,7 +179,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let is_whole = arguments.only.is_empty();
     let models: Vec<_> = DECISIONS
         .into_iter()
-        .filter(|it| is_whole || arguments.only.iter().any(|name| name == it.name))
+        .filter(|decision| is_whole || arguments.only.iter().any(|name| name == decision.name))
         .collect();
     let request = Request::new(Vec::new(), Variant::Correct, cores);
     let verdicts =

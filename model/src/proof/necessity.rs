@@ -78,7 +78,9 @@ fn need(machine: &Machine, part: Part, solver: &Solver, stop: &AtomicBool) -> Re
     for &instance in INSTANCES {
         let sizes = sizes(machine, instance);
         for group in relying.chunk_by(|one, other| one.action() == other.action()) {
-            let name = |it: &Obligation<'_>| format!("{}:{}", it.action(), it.statement().name);
+            let name = |obligation: &Obligation<'_>| {
+                format!("{}:{}", obligation.action(), obligation.statement().name)
+            };
             let answers = solver.ask_all(&together(group, &sizes), budget)?;
             if answers.len() != group.len() {
                 return Err(format!(
@@ -127,7 +129,8 @@ fn relies(machine: &Machine, part: Part, obligation: &Obligation<'_>) -> bool {
 fn can_happen(machine: &Machine, action: usize, solver: &Solver, stop: &AtomicBool) -> Result<bool, String> {
     let budget = Budget { until: Instant::now() + LIMIT, stop };
     budget.over().map_or(Ok(()), Err)?;
-    let about = |it: &Obligation<'_>| matches!(it.goal, Goal::Keeps(other, _) if other == action);
+    let about =
+        |obligation: &Obligation<'_>| matches!(obligation.goal, Goal::Keeps(other, _) if other == action);
     let Some(any) = obligations(machine).into_iter().find(about) else { return Ok(true) };
     for &instance in INSTANCES {
         if solver.ask_all(&step(&any, &sizes(machine, instance)), budget)? == [true] {

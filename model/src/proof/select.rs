@@ -10,7 +10,9 @@ pub fn selected<'a>(machines: &'a [Machine], names: &[String]) -> Result<Vec<Obl
     if let Some(name) = names.iter().find(|name| !all.iter().any(|it| is_called(it, name))) {
         return Err(name.clone());
     }
-    let wanted = |it: &Obligation<'_>| names.is_empty() || names.iter().any(|name| is_called(it, name));
+    let wanted = |obligation: &Obligation<'_>| {
+        names.is_empty() || names.iter().any(|name| is_called(obligation, name))
+    };
     Ok(all.into_iter().filter(wanted).collect())
 }
 
@@ -22,9 +24,9 @@ fn is_called(obligation: &Obligation<'_>, name: &str) -> bool {
 
 /// Every name that selects something.
 pub fn names(machines: &[Machine]) -> Vec<String> {
-    let each = |it: &Obligation<'_>| {
-        let (action, goal) = (it.action().to_string(), it.statement().name.clone());
-        [it.machine.name.clone(), format!("{action}:{goal}"), action, goal]
+    let each = |obligation: &Obligation<'_>| {
+        let (action, goal) = (obligation.action().to_string(), obligation.statement().name.clone());
+        [obligation.machine.name.clone(), format!("{action}:{goal}"), action, goal]
     };
     let mut names: Vec<_> = machines.iter().flat_map(obligations).flat_map(|it| each(&it)).collect();
     names.sort();

@@ -158,8 +158,8 @@ fn event(scope: &Scope, &Happened { server, input, local, .. }: &Happened) -> St
 /// What one server waits for. It names no view: views may go on rising after the events that are told.
 fn waiting(scope: &Scope, node: &Node, lasso: &Lasso) -> String {
     let (replica, all) = (&node.replica, &lasso.servers);
-    let is_healthy_leader = |it: &NodeRef| {
-        matches!(it.replica.role(), Role::Leading(_)) && lasso.asked.contains(it.replica.config().me)
+    let is_healthy_leader = |node: &NodeRef| {
+        matches!(node.replica.role(), Role::Leading(_)) && lasso.asked.contains(node.replica.config().me)
     };
     let mut waits = match (replica.recovering(), replica.role()) {
         (Some(recovering), _) => vec![of_recovery(node, recovering)],

@@ -128,9 +128,9 @@ pub fn decide(replica: &Replica<impl Value, impl Rules>, timer: Timer, delays: &
     let config = replica.config();
     match (timer, replica.role()) {
         (Timer::Renew, Role::Leading(leading)) => {
-            let sync = |it: &Reachable| {
-                let is_own = it.server == config.me;
-                if is_own && may_hold_up_others(replica, delays) { delays.finished_sync } else { it.sync }
+            let sync = |voter: &Reachable| {
+                let is_own = voter.server == config.me;
+                if is_own && may_hold_up_others(replica, delays) { delays.finished_sync } else { voter.sync }
             };
             let Some(patience) = for_quorum(replica, Phase::Two, delays, sync) else {
                 return Verdict::Expire;
@@ -276,11 +276,14 @@ fn has_near_quorum(
     links: &[Link],
 ) -> bool {
     let hears = |one, other| {
-        links.iter().any(|it| (it.0, it.1) == (one, other) && it.2 <= replica.config().renew_interval)
+        links.iter().any(|link| (link.0, link.1) == (one, other) && link.2 <= replica.config().renew_interval)
     };
     is_quorum_of_both_phases(
         replica,
-        voters.iter().filter(|&it| it == server || hears(server, it) && hears(it, server)).collect(),
+        voters
+            .iter()
+            .filter(|&voter| voter == server || hears(server, voter) && hears(voter, server))
+            .collect(),
     )
 }
 
@@ -375,11 +378,11 @@ fn awaits_leader(replica: &Replica<impl Value, impl Rules>, delays: &Delays) -> 
     let is_electing = has_candidate && delays.reachable.iter().any(|it| it.server == promised.leader);
     let promise_silent_for = delays.promise_silent_for.filter(|_| has_candidate);
     // An idle disk holds nothing up, however long its last sync took. The candidate has given up, or cannot win.
-    let holds_up = |it: &Reachable| {
+    let holds_up = |voter: &Reachable| {
         is_electing
-            && it.disk_idle_for.min(waited).0 <= delays.report_age_max.0.saturating_add(it.round_trip.0)
+            && voter.disk_idle_for.min(waited).0 <= delays.report_age_max.0.saturating_add(voter.round_trip.0)
     };
-    let sync = |it: &Reachable| if holds_up(it) { it.sync } else { Span::ZERO };
+    let sync = |voter: &Reachable| if holds_up(voter) { voter.sync } else { Span::ZERO };
     for_quorum(replica, Phase::One, delays, sync).is_some_and(|patience| waited < patience)
         || promise_silent_for.is_some_and(|silence| silence.min(waited) < timeout.times(SILENT_TIMEOUTS))
         || delays.listens_for.is_some_and(|listened| listened < timeout)
@@ -394,7 +397,7 @@ fn for_quorum(
     delays: &Delays,
     sync: impl Fn(&Reachable) -> Span,
 ) -> Option<Span> {
-    let delay = |it: &Reachable| Span(it.round_trip.0.saturating_add(sync(it).0));
+    let delay = |voter: &Reachable| Span(voter.round_trip.0.saturating_add(sync(voter).0));
     let asked =
         delays.reachable.iter().filter(|it| phase == Phase::One || !delays.skipped.contains(it.server));
     let mut delays: Vec<_> = asked.map(|it| (delay(it), it.server)).collect();

@@ -47,10 +47,11 @@ impl Allowed {
     pub fn of<V: Value, R>(replica: &Replica<V, R>) -> Self {
         let (promised, committed) = (replica.durable.promised, replica.history().committed());
         let own = if let Role::Leading(own) = &replica.role { Some(own) } else { None };
-        let led =
-            own.map(|it| (it.view, it.reported, it.reads.front().map_or(u64::MAX, |it| it.after_round)));
-        let lease = own.map_or((None, 0), |it| {
-            (it.lease.until.filter(|_| replica.config.lease_reads), it.lease.confirmed)
+        let led = own.map(|leading| {
+            (leading.view, leading.reported, leading.reads.front().map_or(u64::MAX, |read| read.after_round))
+        });
+        let lease = own.map_or((None, 0), |leading| {
+            (leading.lease.until.filter(|_| replica.config.lease_reads), leading.lease.confirmed)
         });
         Self { promised, committed, told: Slot::LAST, chosen: committed, led, lease }
     }

@@ -489,7 +489,7 @@ mod tests {
     fn open_bytes_count_each_vote_until_its_value_is_chosen_or_lost_also_in_a_decoded_history() {
         type Change = fn(&mut History<u8>);
         let changes: [(Change, usize); 8] = [
-            (|it| (2..=7).for_each(|slot| it.vote(OLD, Slot(slot), open(slot))), 6),
+            (|history| (2..=7).for_each(|slot| history.vote(OLD, Slot(slot), open(slot))), 6),
             (|it| it.vote(NEW, Slot(2), open(9)), 6),
             (|it| it.learn(Slot(3), open(3)), 5),
             (|it| it.learn(Slot(8), open(8)), 5),

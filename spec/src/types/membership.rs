@@ -49,7 +49,9 @@ impl Membership {
 
     /// Whether both memberships have the same voters, learners and quorums, whatever disks they name.
     pub(crate) fn is_like(&self, other: &Self) -> bool {
-        let likeness = |it: &Self| (it.voters, it.learners, it.phase1_quorum, it.phase2_quorum);
+        let likeness = |membership: &Self| {
+            (membership.voters, membership.learners, membership.phase1_quorum, membership.phase2_quorum)
+        };
         likeness(self) == likeness(other)
     }
 

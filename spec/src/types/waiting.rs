@@ -51,7 +51,7 @@ impl<V> Waiting<V> {
     /// Returns whether the request was waiting.
     pub(crate) fn remove(&mut self, request: &RequestId) -> bool {
         let at = bucket(request, self.table.len());
-        let hashed = self.table.get_mut(at).and_then(|it| it.take_if(|(found, _)| found == request));
+        let hashed = self.table.get_mut(at).and_then(|entry| entry.take_if(|(found, _)| found == request));
         let was_waiting = hashed.is_some() || self.others.remove(request).is_some();
         self.len -= usize::from(was_waiting);
         was_waiting

@@ -215,7 +215,7 @@ fn table(rows: &[Row]) -> String {
         let servers: Vec<_> = servers.iter().map(u8::to_string).collect();
         let servers = if servers.is_empty() { "no answer".into() } else { servers.join(",") };
         let [leader, keys] =
-            [leader.map(u64::from), *keys].map(|it| it.map_or("-".into(), |it| it.to_string()));
+            [leader.map(u64::from), *keys].map(|count| count.map_or("-".into(), |count| count.to_string()));
         table.add_row([group.to_string(), servers, leader, partitions.to_string(), keys]);
     }
     table.trim_fmt()

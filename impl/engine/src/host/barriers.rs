@@ -35,9 +35,9 @@ impl Barriers {
 
     /// A command to submit at `now`, if there is one.
     pub(super) fn take(&mut self, now: LocalTime) -> Option<Command<Payload>> {
-        self.0
-            .iter_mut()
-            .find_map(|it| it.due.take_if(|at| *at <= now).map(|_| Command::Open { nonce: it.nonce }))
+        self.0.iter_mut().find_map(|barrier| {
+            barrier.due.take_if(|at| *at <= now).map(|_| Command::Open { nonce: barrier.nonce })
+        })
     }
 
     /// Gives up all barriers.

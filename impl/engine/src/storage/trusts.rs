@@ -54,7 +54,7 @@ impl Trusts {
     ) -> String {
         let merged = (self.otherwise != Trust::default()).then_some(None);
         let all = self.stored.keys().copied().chain(groups.map(Some)).chain(merged);
-        text(&all.map(|it| (it, change(it, self.get(it)))).collect())
+        text(&all.map(|group| (group, change(group, self.get(group)))).collect())
     }
 
     /// Stores a change, and returns whether it is stored. On a full disk the next call tries again: the log cannot grow meanwhile either.

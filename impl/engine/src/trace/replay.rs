@@ -351,8 +351,8 @@ impl ServerRun {
             |(_, effect): &(u16, Effect<_>)| matches!(effect, Effect::Persist(Record::Committed(_)));
         let superseded = self.due.iter().filter(|it| is_commit(it)).count().saturating_sub(1);
         let mut left = superseded.min(self.due.len().saturating_sub(deeds.number as usize));
-        self.due.retain(|it| {
-            let is_dropped = left > 0 && is_commit(it);
+        self.due.retain(|effect| {
+            let is_dropped = left > 0 && is_commit(effect);
             left -= usize::from(is_dropped);
             !is_dropped
         });

@@ -111,7 +111,9 @@ impl Paths {
             together.transfers.extend(&paths.transfers);
         }
         together.incoming.sort_by_key(|path| (path.from, path.to));
-        together.transfers.sort_by_key(|it| (it.to, it.group, !it.is_snapshot, u64::MAX - it.bytes));
+        together.transfers.sort_by_key(|transfer| {
+            (transfer.to, transfer.group, !transfer.is_snapshot, u64::MAX - transfer.bytes)
+        });
         together.transfers.dedup_by_key(|it| (it.to, it.group));
         together
     }
@@ -136,13 +138,14 @@ impl Paths {
 
     /// Adds the keys `paths` and `transfers` to an object.
     pub fn add_to(&self, object: &mut Value) {
-        let path = |it: &Path| {
-            let (round_trip, loss) = (it.round_trip.map(to_millis), f64::from(it.loss_percent) / 100.0);
-            json!({"from": it.from, "to": it.to, "heard": it.is_heard, "round_trip_ms": round_trip, "loss": loss})
+        let path = |path: &Path| {
+            let (round_trip, loss) = (path.round_trip.map(to_millis), f64::from(path.loss_percent) / 100.0);
+            json!({"from": path.from, "to": path.to, "heard": path.is_heard, "round_trip_ms": round_trip, "loss": loss})
         };
-        let transfer = |it: &Transfer| {
-            let mut object = json!(it);
-            (object["seconds_left"], object["text"]) = (json!(it.seconds_left()), json!(it.to_string()));
+        let transfer = |transfer: &Transfer| {
+            let mut object = json!(transfer);
+            (object["seconds_left"], object["text"]) =
+                (json!(transfer.seconds_left()), json!(transfer.to_string()));
             object
         };
         object["paths"] = self.incoming.iter().map(path).collect();

@@ -217,7 +217,8 @@ impl Session {
 
     /// Whether the current operation is still pending after one server was silent, or several could not help.
     pub fn is_searching(&self) -> bool {
-        let is_lost = |it: &Current| it.retry_after > RETRY_AFTER || self.fruitless >= FRUITLESS_MAX;
+        let is_lost =
+            |request: &Current| request.retry_after > RETRY_AFTER || self.fruitless >= FRUITLESS_MAX;
         self.current.as_ref().is_some_and(is_lost)
     }
 

@@ -153,7 +153,13 @@ mod tests {
             (|_| {}, &[]),
             (|it| it.lease_ms = 0, &[]),
             (|it| it.servers[2] = it.servers[0].clone(), &["servers"]),
-            (|it| (it.founders, it.servers) = (Some(3), [&it.servers[..], &it.servers[2..]].concat()), &[]),
+            (
+                |config| {
+                    (config.founders, config.servers) =
+                        (Some(3), [&config.servers[..], &config.servers[2..]].concat())
+                },
+                &[],
+            ),
             (|it| it.servers.truncate(2), &["servers"]),
             (|it| it.servers.truncate(1), &["servers"]),
             (|it| it.servers[1] = "127.0.0.1:1".parse().unwrap(), &["servers"]),

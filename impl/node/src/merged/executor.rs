@@ -272,10 +272,10 @@ impl Executor {
     fn needed_checkpoint<'a>(&self, streams: &'a [Stream]) -> Option<&'a Checkpoint> {
         // If the checkpoint is too old as well, this server has yet to learn of the next.
         let helps = |at: &Position| is_retained(streams, &at.offsets) && at.turns.len() == streams.len();
-        streams[0].checkpoint.as_ref().filter(|it| {
+        streams[0].checkpoint.as_ref().filter(|snapshot| {
             let is_wanted =
-                self.applier.lacks_state() && self.plan_restore(it.position()) == RestorePlan::All;
-            (is_wanted || !is_retained(streams, &self.offsets)) && helps(it.position())
+                self.applier.lacks_state() && self.plan_restore(snapshot.position()) == RestorePlan::All;
+            (is_wanted || !is_retained(streams, &self.offsets)) && helps(snapshot.position())
         })
     }
 

@@ -74,9 +74,10 @@ impl<M: StateMachine> Layer<M> {
         policy: SnapshotPolicy,
         waiting_max: usize,
     ) -> Self {
-        let version = machine
-            .as_ref()
-            .map(|it| Version { number: it.version(), since: it.applied().map_or(0, |slot| slot.0) });
+        let version = machine.as_ref().map(|machine| Version {
+            number: machine.version(),
+            since: machine.applied().map_or(0, |slot| slot.0),
+        });
         Self {
             me,
             groups,
@@ -271,7 +272,7 @@ impl<M: StateMachine> Layer<M> {
             (0..self.groups).filter_map(|group| server.servers_of(group)).reduce(ServerSet::intersection);
         self.is_member = everywhere.is_none_or(|servers| servers.contains(self.me));
         let runs =
-            |&it: &ServerId| self.roles.executors.contains(it) && (it == self.me || server.is_able(it));
+            |&id: &ServerId| self.roles.executors.contains(id) && (id == self.me || server.is_able(id));
         self.executors = everywhere.iter().flat_map(|it| it.iter()).filter(runs).collect();
         self.has_primary = streams[0].primary.is_some_and(|it| self.executors.contains(it));
         let alarm = if let Some(executor) = executor {

@@ -135,7 +135,7 @@ impl Request {
         let received = match self {
             Self::Idle => return None,
             Self::Proposed(result) => result.try_recv(),
-            Self::Asked(answer) => answer.try_recv().map(|it| it.map(|reply| (Slot::NONE, reply))),
+            Self::Asked(answer) => answer.try_recv().map(|answer| answer.map(|reply| (Slot::NONE, reply))),
         };
         if received == Err(TryRecvError::Empty) {
             return None;

@@ -190,7 +190,7 @@ impl Stream {
     }
 
     pub(super) fn snapshot_bytes_max(&self) -> u64 {
-        let size = |it: &Checkpoint| it.bytes + (LENGTH_BYTES * it.parts.len()) as u64;
+        let size = |snapshot: &Checkpoint| snapshot.bytes + (LENGTH_BYTES * snapshot.parts.len()) as u64;
         let checkpoints: u64 = self.checkpoint.iter().chain(&self.unfinished).map(size).sum();
         HEAD_BYTES_MAX + checkpoints + self.end - self.first
     }

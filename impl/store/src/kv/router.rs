@@ -108,7 +108,9 @@ impl<G> Router<G> {
 
     /// The known groups, excluding removed ones.
     pub fn groups(&self) -> BTreeSet<GroupId> {
-        self.read_directory(|it| (0..it.groups).filter(|group| !it.removed.contains(group)).collect())
+        self.read_directory(|directory| {
+            (0..directory.groups).filter(|group| !directory.removed.contains(group)).collect()
+        })
     }
 
     /// Whether a group no longer accepts partitions.

@@ -174,7 +174,11 @@ impl Recovery {
         );
         if self.is_idle() {
             // Urgent datagrams to a peer that is gone.
-            while self.sent.front().is_some_and(|it| it.as_ref().is_none_or(|it| it.at < self.unused_since)) {
+            while self
+                .sent
+                .front()
+                .is_some_and(|front| front.as_ref().is_none_or(|sent| sent.at < self.unused_since))
+            {
                 self.pop();
             }
         }

@@ -348,9 +348,15 @@ impl World for State {
     const LANES: &'static [&'static str] = &["the cluster", "the server"];
     const STUCK: Option<&'static str> = Some(STUCK);
     const PROBES: &'static [Probe<Self>] = &[
-        ("a database is recalled", |it| it.process.is_some_and(|it| it.kept == Some(it.applier.on_disk()))),
-        ("a database waits to be replaced", |it| it.process.is_some_and(|it| it.applier.lacks_state())),
-        ("a wrong snapshot is on disk", |it| it.snapshot.is_some_and(|it| !it.content.is_right)),
+        ("a database is recalled", |state| {
+            state.process.is_some_and(|process| process.kept == Some(process.applier.on_disk()))
+        }),
+        ("a database waits to be replaced", |state| {
+            state.process.is_some_and(|process| process.applier.lacks_state())
+        }),
+        ("a wrong snapshot is on disk", |state| {
+            state.snapshot.is_some_and(|snapshot| !snapshot.content.is_right)
+        }),
         ("a stream is trimmed", |it| it.trim.offset() > it.base),
     ];
 

@@ -256,10 +256,12 @@ impl World for State {
     const STUCK: Option<&'static str> = Some(progress::STUCK);
     const PROBES: &'static [Probe<Self>] = &[
         ("a round is split", |it| it.end.split().is_some()),
-        ("a wrong copy is frozen", |it| it.servers[0].frozen.as_ref().is_some_and(|it| it.mistakes != 0)),
+        ("a wrong copy is frozen", |state| {
+            state.servers[0].frozen.as_ref().is_some_and(|frozen| frozen.mistakes != 0)
+        }),
         ("an outvoted copy waits for a snapshot", |it| it.servers[0].applier.lacks_state()),
-        ("a round is waived", |it| {
-            it.log.iter().any(|it| matches!(it, Item::Audit(Entry { report: None, .. }, _)))
+        ("a round is waived", |state| {
+            state.log.iter().any(|item| matches!(item, Item::Audit(Entry { report: None, .. }, _)))
         }),
         ("a wrong result is never compared", |it| it.is_uncompared),
     ];
@@ -305,7 +307,7 @@ impl World for State {
     }
 
     fn fault(&self, variant: Variant) -> Option<&'static str> {
-        let answers = |it: &&Server| it.answers(variant) && self.knows_better(it);
+        let answers = |server: &&Server| server.answers(variant) && self.knows_better(server);
         let answered = self.servers.iter().find(answers).filter(|_| !self.is_uncompared);
         self.fault.or(answered.map(|_| "a wrong copy answers, although the log has shown its mistake"))
     }

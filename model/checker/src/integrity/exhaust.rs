@@ -149,8 +149,8 @@ impl Model for System {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always(CLAIM, |it: &Self, state: &State| {
-            state.fault.is_none() || state.fault == it.skipped
+        vec![Property::always(CLAIM, |model: &Self, state: &State| {
+            state.fault.is_none() || state.fault == model.skipped
         })]
     }
 }

@@ -156,8 +156,10 @@ impl World for State {
     type Action = Action;
 
     const STUCK: Option<&'static str> = Some(STUCK);
-    const PROBES: &'static [Probe<Self>] = &[("slow disks answer after a fail-over", |it| {
-        it.cluster.setting.syncs == [3 * TERM; 3] && it.cluster.fault.is_some() && it.cluster.has_answered()
+    const PROBES: &'static [Probe<Self>] = &[("slow disks answer after a fail-over", |state| {
+        state.cluster.setting.syncs == [3 * TERM; 3]
+            && state.cluster.fault.is_some()
+            && state.cluster.has_answered()
     })];
 
     fn initial(variant: Variant) -> Vec<Self> {
@@ -219,17 +221,17 @@ impl World for State {
         actions.push(Action::Term(self.cluster.roles()));
         let leader = self.cluster.highest();
         if self.cluster.fault.is_none() && self.cluster.setting.has_laggard {
-            actions.extend(leader.filter(|&it| it != LAGGARD.0).into_iter().flat_map(|it| {
-                [Fault::LaggardLeads, Fault::LaggardInherits].map(|fault| Action::Fail(it, fault))
+            actions.extend(leader.filter(|&it| it != LAGGARD.0).into_iter().flat_map(|server| {
+                [Fault::LaggardLeads, Fault::LaggardInherits].map(|fault| Action::Fail(server, fault))
             }));
         } else if self.cluster.fault.is_none() {
-            actions.extend(leader.into_iter().flat_map(|it| {
+            actions.extend(leader.into_iter().flat_map(|server| {
                 [Fault::Dead, Fault::Deaf, Fault::Restart, Fault::Slow, Fault::Thin]
-                    .map(|fault| Action::Fail(it, fault))
+                    .map(|fault| Action::Fail(server, fault))
             }));
-            actions.extend(
-                (0..3).flat_map(|it| [Fault::Hung, Fault::HungAndCut].map(|fault| Action::Fail(it, fault))),
-            );
+            actions.extend((0..3).flat_map(|server| {
+                [Fault::Hung, Fault::HungAndCut].map(|fault| Action::Fail(server, fault))
+            }));
         }
     }
 

@@ -83,7 +83,8 @@ impl World for State {
     fn actions(&self, actions: &mut Vec<Action>) {
         actions.extend([Action::Choose, Action::Apply, Action::Begin(0), Action::Begin(1), Action::Restart]);
         actions.extend(
-            (0..self.reads.len()).flat_map(|it| [Action::Answer(it), Action::Deliver(it), Action::Fail(it)]),
+            (0..self.reads.len())
+                .flat_map(|read| [Action::Answer(read), Action::Deliver(read), Action::Fail(read)]),
         );
     }
 

@@ -117,8 +117,9 @@ impl State {
 impl World for State {
     type Action = Action;
 
-    const PROBES: &'static [Probe<Self>] = &[("a disk has a vote against the chosen value", |it| {
-        it.chosen[0].is_some_and(|chosen| it.votes[0].iter().flatten().any(|&(_, value)| value != chosen))
+    const PROBES: &'static [Probe<Self>] = &[("a disk has a vote against the chosen value", |state| {
+        state.chosen[0]
+            .is_some_and(|chosen| state.votes[0].iter().flatten().any(|&(_, value)| value != chosen))
     })];
 
     fn initial(_: Variant) -> Vec<Self> {

@@ -49,8 +49,8 @@ impl Checkpoints {
         let new = Some(node.replica.snapshot()).filter(|it| it.slot > known.slot);
         [known].into_iter().chain(new).find_map(|snapshot| {
             let (mut records, mut expected) = (checkpoint(durable, snapshot.slot), durable.clone());
-            records.retain(|it| {
-                !(self.rules.forgets_promise_in_checkpoints() && matches!(it, Record::Promise(_)))
+            records.retain(|record| {
+                !(self.rules.forgets_promise_in_checkpoints() && matches!(record, Record::Promise(_)))
             });
             expected.apply(Record::Snapshot(snapshot.clone()));
             replay(Some(snapshot), &records).map_or(Some("its log"), |found| difference(&expected, &found))

@@ -29,7 +29,8 @@ pub(crate) fn unseats(was: &Node, input: Input, is: &Node) -> bool {
 pub(crate) fn keeps_grants(was: &Node, input: Input, local: &Local) -> bool {
     let (is, follows) = (&local.node, |node: &Node| matches!(node.replica.role(), Role::Follower));
     let me = is.replica.config().me;
-    let releases = |it: &Effect<Value>| matches!(it, Effect::Send { message: Message::Release { .. }, .. });
+    let releases =
+        |effect: &Effect<Value>| matches!(effect, Effect::Send { message: Message::Release { .. }, .. });
     !follows(was)
         && follows(is)
         && is.replica.grant().is_some_and(|grant| grant.view.leader == me && grant.until > NOW)

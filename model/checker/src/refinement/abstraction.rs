@@ -133,8 +133,8 @@ impl Step<'_> {
     /// The messages that it received from `from`, without the promises, votes and releases of an incarnation that it knows to be over.
     pub(super) fn received(&self, from: ServerId) -> impl Iterator<Item = &Message<Value>> {
         // These act by arriving. Any other message acts only by the effects that it has.
-        let binds = |it: &Message<Value>| {
-            matches!(it, Message::Promise { .. } | Message::Accept { .. } | Message::Release { .. })
+        let binds = |message: &Message<Value>| {
+            matches!(message, Message::Promise { .. } | Message::Accept { .. } | Message::Release { .. })
         };
         let arrived = self
             .arrived()

@@ -201,7 +201,7 @@ impl Judge<'_> {
             && lease
                 .rounds
                 .iter()
-                .all(|it| known(it.number).is_some() || (requests(it.number) && it.sent <= NOW));
+                .all(|round| known(round.number).is_some() || (requests(round.number) && round.sent <= NOW));
         require(requested, Refused::Set("request", "requested"))?;
         if lease.confirmed > was.map_or(0, |was| was.confirmed) {
             let grants = |message: &Message<Value>| matches!(*message, Message::Grant { view: of, round, .. } if (of, round) == (view, lease.confirmed));

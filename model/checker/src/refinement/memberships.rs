@@ -33,7 +33,8 @@ impl Memberships {
 
     /// A membership's number: the index of the first one with the same quorums.
     pub(super) fn number(&self, membership: &Membership) -> u64 {
-        let quorums = |it: &Membership| (it.voters, it.phase1_quorum, it.phase2_quorum);
+        let quorums =
+            |membership: &Membership| (membership.voters, membership.phase1_quorum, membership.phase2_quorum);
         let place = self.all.iter().position(|known| quorums(known) == quorums(membership));
         place.expect("the scope has no others") as u64
     }

@@ -224,7 +224,7 @@ fn reports_its_disk(step: &Step<'_>) -> Verdict {
         };
         let held = disk.history.above(Slot::NONE);
         let held = held.filter(|(slot, _)| slot >= first && next.is_none_or(|next| *slot < next));
-        let said = reports.iter().map(|it| (it.slot, it.view, &it.command, it.committed));
+        let said = reports.iter().map(|report| (report.slot, report.view, &report.command, report.committed));
         let all = held.map(|(slot, it)| (slot, it.view, &it.command, it.committed)).eq(said);
         require(all && *first > disk.history.base(), Refused::Set("tell", "heard"))?;
         let left = *promised >= floor(disk) && *seen >= *promised && *grant_term >= disk.grant_term;

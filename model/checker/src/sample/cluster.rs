@@ -384,8 +384,10 @@ impl<'a> Cluster<'a> {
     /// What a step of this server has left, if the run describes states.
     pub(crate) fn state_of(&self, server: ServerId) -> Option<After> {
         let (describe, now) = (self.describe?, |it| self.clock(it, self.now));
-        let has_granted = |&it: &ServerId| {
-            self.replica(it).grant().is_some_and(|grant| grant.view.leader != it && now(it) < grant.until)
+        let has_granted = |&server: &ServerId| {
+            self.replica(server)
+                .grant()
+                .is_some_and(|grant| grant.view.leader != server && now(server) < grant.until)
         };
         Some(After {
             server: describe(self.replica(server), now(server)),

@@ -50,7 +50,7 @@ pub struct Guided {
 /// Draws the scope of a search, for so many `servers` or else three to five. Of two scopes it takes the one with changes of members or
 /// failing disks, because each walk leaves most features out anyway.
 pub fn guided_scope(bounds: &Scope, servers: Option<u8>, random: &mut Random) -> Scope {
-    let worth = |it: &Scope| u8::from(it.change.is_some()) + u8::from(it.disks_fail());
+    let worth = |scope: &Scope| u8::from(scope.change.is_some()) + u8::from(scope.disks_fail());
     let [one, other] =
         [(); 2].map(|()| scope_with(servers.unwrap_or_else(|| random.pick(&SERVERS)), bounds, random));
     let mut scope = if worth(&other) > worth(&one) { other } else { one };
@@ -195,9 +195,15 @@ impl Search<'_> {
             kind => {
                 let server = kind.server(point, random);
                 let spent: Vec<_> = state.servers().iter().map(|node| Spent::of(node)).collect();
-                system.inputs(&state.ghost, &spent, server, state.nodes[usize::from(server.0)], &mut |it| {
-                    actions.extend((Kind::of(it) == kind).then_some(Action::At(server, it)));
-                });
+                system.inputs(
+                    &state.ghost,
+                    &spent,
+                    server,
+                    state.nodes[usize::from(server.0)],
+                    &mut |input| {
+                        actions.extend((Kind::of(input) == kind).then_some(Action::At(server, input)));
+                    },
+                );
             }
         }
         actions.get(self.random.below(actions.len())).copied()

@@ -159,8 +159,8 @@ impl Timed<'_> {
     fn offer(&mut self, server: ServerId, is_meant: impl Fn(Input) -> bool) -> Judged {
         let spent: Vec<_> = self.state.servers().iter().map(|node| Spent::of(node)).collect();
         let (node, mut inputs) = (self.state.nodes[usize::from(server.0)], Vec::new());
-        self.system.inputs(&self.state.ghost, &spent, server, node, &mut |it| {
-            inputs.extend(is_meant(it).then_some(it));
+        self.system.inputs(&self.state.ghost, &spent, server, node, &mut |input| {
+            inputs.extend(is_meant(input).then_some(input));
         });
         inputs
             .get(self.random.below(inputs.len()))

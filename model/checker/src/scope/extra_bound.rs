@@ -21,45 +21,45 @@ const fn three(word: &'static str, probe: Option<&'static str>, set: fn(&mut Sco
 }
 
 pub(super) const EXTRA_BOUNDS: &[ExtraBound] = &[
-    two("evict", Some("an update of an evicted session is refused"), |it| {
-        two_updates(it).sessions_max = Some(1);
+    two("evict", Some("an update of an evicted session is refused"), |scope| {
+        two_updates(scope).sessions_max = Some(1);
     }),
-    two("window", Some("a request waits for the window"), |it| two_updates(it).limits.window = Some(1)),
-    two("bytes", Some("a request waits for bytes of the window"), |it| {
-        two_updates(it).limits.window_values = Some(1);
+    two("window", Some("a request waits for the window"), |scope| two_updates(scope).limits.window = Some(1)),
+    two("bytes", Some("a request waits for bytes of the window"), |scope| {
+        two_updates(scope).limits.window_values = Some(1);
     }),
-    two("busy", Some("a client is told that the server is busy"), |it| {
-        two_updates(it).limits.waiting_max = Some(1);
+    two("busy", Some("a client is told that the server is busy"), |scope| {
+        two_updates(scope).limits.waiting_max = Some(1);
     }),
-    two("client", Some(SLOTS), |it| two_updates(it).one_client = true),
-    two("open", Some(SLOTS), |it| two_updates(it).limits.opens = true),
-    two("short", Some(SLOTS), |it| {
-        [two_updates(it).message_max, it.part_votes, it.catch_up_max] = [Some(1); 3];
+    two("client", Some(SLOTS), |scope| two_updates(scope).one_client = true),
+    two("open", Some(SLOTS), |scope| two_updates(scope).limits.opens = true),
+    two("short", Some(SLOTS), |scope| {
+        [two_updates(scope).message_max, scope.part_votes, scope.catch_up_max] = [Some(1); 3];
     }),
-    three("ahead", Some(SLOTS), |it| two_updates(it).limits.slots_ahead_max = Some(1)),
-    three("list", Some("an answer has no room for a chosen value"), |it| {
-        renewal(two_updates(it)).limits.list_values = Some(1);
+    three("ahead", Some(SLOTS), |scope| two_updates(scope).limits.slots_ahead_max = Some(1)),
+    three("list", Some("an answer has no room for a chosen value"), |scope| {
+        renewal(two_updates(scope)).limits.list_values = Some(1);
     }),
-    three("catchup", Some("chosen values are sent in parts"), |it| {
-        renewal(two_updates(it)).catch_up_max = Some(1);
+    three("catchup", Some("chosen values are sent in parts"), |scope| {
+        renewal(two_updates(scope)).catch_up_max = Some(1);
     }),
     // A lost disk cannot be recovered where one server is a quorum.
-    three("quorums", None, |it| {
-        it.quorums = Some((it.founders.unwrap_or(it.servers), 1 + u8::from(it.wipes > 0)));
+    three("quorums", None, |scope| {
+        scope.quorums = Some((scope.founders.unwrap_or(scope.servers), 1 + u8::from(scope.wipes > 0)));
     }),
-    three("cut", None, |it| it.cut = Some([(0, 2); 3])),
-    two("drift", Some(LEASES), |it| renewal(it).lease = Some(SHORT_CLOCKS)),
-    two("still", Some(LEASES), |it| (renewal(it).lease, it.still) = (Some(SHORT_CLOCKS), true)),
-    two("terms", Some(LEASES), |it| {
-        (renewal(it).lease, it.restart_lease) = (Some(SHORT_CLOCKS), Some(RESTART_CLOCKS));
-        (it.crashes, it.crashes_together) = (it.crashes.max(1), it.crashes_together.or(Some(1)));
+    three("cut", None, |scope| scope.cut = Some([(0, 2); 3])),
+    two("drift", Some(LEASES), |scope| renewal(scope).lease = Some(SHORT_CLOCKS)),
+    two("still", Some(LEASES), |scope| (renewal(scope).lease, scope.still) = (Some(SHORT_CLOCKS), true)),
+    two("terms", Some(LEASES), |scope| {
+        (renewal(scope).lease, scope.restart_lease) = (Some(SHORT_CLOCKS), Some(RESTART_CLOCKS));
+        (scope.crashes, scope.crashes_together) = (scope.crashes.max(1), scope.crashes_together.or(Some(1)));
     }),
-    two("slow", None, |it| renewal(it).limits.slow_rounds = Some(1)),
-    two("late", None, |it| it.own_late = true),
-    two("dead", None, |it| it.every_message = true),
-    two("repeats", None, |it| it.limits.repeats = true),
-    two("backoff", None, |it| it.limits.backoff = true),
-    two("patient", None, |it| it.patient = true),
+    two("slow", None, |scope| renewal(scope).limits.slow_rounds = Some(1)),
+    two("late", None, |scope| scope.own_late = true),
+    two("dead", None, |scope| scope.every_message = true),
+    two("repeats", None, |scope| scope.limits.repeats = true),
+    two("backoff", None, |scope| scope.limits.backoff = true),
+    two("patient", None, |scope| scope.patient = true),
 ];
 
 fn two_updates(scope: &mut Scope) -> &mut Scope {

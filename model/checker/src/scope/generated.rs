@@ -128,7 +128,8 @@ fn of_size(size: usize) -> impl Iterator<Item = Combination> {
     // Only a change makes a learner, and a swap does so with the fewest states.
     let learners = subsets(&all, size).into_iter().filter(|features| features.contains(&Feature::Learner));
     // Two leaders among three fixed members leave room for pairs at most.
-    let fits = move |it: &Combination| size < 3 || it.shape != Shape::Three || !it.rival;
+    let fits =
+        move |combination: &Combination| size < 3 || combination.shape != Shape::Three || !combination.rival;
     shaped.filter(fits).chain(learners.flat_map(|features| led(Shape::Swap, features)))
 }
 
@@ -184,7 +185,8 @@ fn subsets<T: Copy>(items: &[T], size: usize) -> Vec<Vec<T>> {
 
 /// Each item twice, alone and with each other one, in their order.
 fn doubled<T: Copy>(items: &[T]) -> Vec<Vec<T>> {
-    let beside =
-        subsets(items, 2).into_iter().flat_map(|it| [vec![it[0], it[0], it[1]], vec![it[0], it[1], it[1]]]);
+    let beside = subsets(items, 2)
+        .into_iter()
+        .flat_map(|pair| [vec![pair[0], pair[0], pair[1]], vec![pair[0], pair[1], pair[1]]]);
     items.iter().map(|&item| vec![item; 2]).chain(beside).collect()
 }

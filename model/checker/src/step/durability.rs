@@ -89,8 +89,9 @@ fn stated(disk: &Durable<Value>, message: &Message<Value>) -> Result<(), Missing
         let held = history.entry(slot).is_some_and(|entry| entry.view >= view);
         needs(held || history.is_committed(slot), Missing::Vote(slot))
     };
-    let reported =
-        |it: &Report<Value>| if it.committed { committed(it.slot) } else { voted(it.slot, it.view) };
+    let reported = |report: &Report<Value>| {
+        if report.committed { committed(report.slot) } else { voted(report.slot, report.view) }
+    };
     match message {
         // After a restart the server must not lead the view again.
         Message::Prepare { view, .. }

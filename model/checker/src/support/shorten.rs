@@ -29,8 +29,9 @@ pub(crate) fn shorten_by_kind<T: Clone, K: PartialEq>(
             let (size, mut from) = (count(&best) / parts, 0);
             while size > 0 && from < count(&best) && may_go_on() {
                 let (mut without, mut places) = (best.clone(), 0..);
-                without.retain(|it| {
-                    kind_of(it) != *kind || places.next().is_some_and(|at| !(from..from + size).contains(&at))
+                without.retain(|action| {
+                    kind_of(action) != *kind
+                        || places.next().is_some_and(|at| !(from..from + size).contains(&at))
                 });
                 match attempt(&without) {
                     Some(found) if found.len() < best.len() => best = found,

@@ -189,7 +189,7 @@ fn forge(system: &System, before: &State, action: Action, forged: &[Vec<Taken>],
 /// Actions of a recovery that nobody asked for, that come too early, or that take too little of what was reported.
 #[inline]
 fn forged_recoveries(step: &Step<'_>) -> impl Iterator<Item = Fault> {
-    let told = step.told().iter().map(|it| (it.slot, it.view, Choice::from(&it.command)));
+    let told = step.told().iter().map(|report| (report.slot, report.view, Choice::from(&report.command)));
     let votes = told.chain([(Slot(1), View::NONE, Choice::NoOp)]);
     let promises = [View::NONE, View::new(9, step.me())].map(|promised| Fault::Rejoin { promised });
     votes.map(|(slot, view, value)| Fault::Adopt { slot, view, value }).chain(promises)

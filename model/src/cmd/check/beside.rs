@@ -103,7 +103,9 @@ impl<'a> Beside<'a> {
 
     pub(super) fn sample_timed(&mut self) -> Result<(), Failure> {
         let runs = TIMED_RUNS[usize::from(self.all)];
-        self.sample("sampled", |it| simulate::sample(runs, it.request, &it.skipped, it.stop, it.place))
+        self.sample("sampled", |beside| {
+            simulate::sample(runs, beside.request, &beside.skipped, beside.stop, beside.place)
+        })
     }
 
     pub(super) fn explore_small_models(&mut self) {
@@ -122,14 +124,14 @@ impl<'a> Beside<'a> {
 
     pub(super) fn sample_by_value(&mut self) -> Result<(), Failure> {
         let of = |kind: Kind, runs: [u64; 2]| {
-            move |it: &Self| {
+            move |beside: &Self| {
                 Ok(simulate::sample_by_value(
                     kind,
-                    runs[usize::from(it.all)],
-                    it.request,
-                    &it.skipped,
-                    it.stop,
-                    it.place,
+                    runs[usize::from(beside.all)],
+                    beside.request,
+                    &beside.skipped,
+                    beside.stop,
+                    beside.place,
                 ))
             }
         };

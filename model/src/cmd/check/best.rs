@@ -74,7 +74,9 @@ impl Best<'_> {
             return Ok(false);
         }
         beside.note_stuck();
-        let is_done = |name| outcomes.iter().any(|it| it.scope.name == name && it.complete() && it.holds());
+        let is_done = |name| {
+            outcomes.iter().any(|outcome| outcome.scope.name == name && outcome.complete() && outcome.holds())
+        };
         let again = self.search(false, |scope| !is_done(scope.name))?;
         let holds = again.iter().all(|it| it.complete() && it.holds());
         outcomes.extend(again);
@@ -95,7 +97,7 @@ impl Best<'_> {
         let of_scope = outcomes.iter().flat_map(counterexamples).min_by_key(|it| report::rank(it));
         let of_scope = of_scope.map(|it| (is_only_stuck(it), it.steps()));
         let (is_stuck, exit) =
-            match beside.best.as_ref().filter(|it| of_scope.is_none_or(|scope| it.rank() < scope)) {
+            match beside.best.as_ref().filter(|best| of_scope.is_none_or(|scope| best.rank() < scope)) {
                 Some(sampled) => {
                     print(&format!("{}\n", sampled.report(place).1))?;
                     (sampled.is_stuck, Exit::Violated)

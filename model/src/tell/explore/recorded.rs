@@ -145,8 +145,8 @@ impl Model for RecordedRun {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("the trace's property", |it: &Self, &taken| {
-            it.0.why.is_none() || taken < it.0.steps.len()
+        vec![Property::always("the trace's property", |model: &Self, &taken| {
+            model.0.why.is_none() || taken < model.0.steps.len()
         })]
     }
 

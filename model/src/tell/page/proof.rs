@@ -92,8 +92,9 @@ fn induction(machine: &Machine, outcomes: &[&Outcome<'_>]) -> String {
     }
     let row = |invariant: &Statement| {
         let of = |action: &&str| {
-            let found = outcomes.iter().find(|it| {
-                it.obligation.action() == *action && it.obligation.statement().name == invariant.name
+            let found = outcomes.iter().find(|outcome| {
+                outcome.obligation.action() == *action
+                    && outcome.obligation.statement().name == invariant.name
             });
             found.map_or_else(|| Cell::text("–"), |outcome| cell(outcome))
         };

@@ -75,8 +75,9 @@ impl Poll<'_> {
 
     /// Asks the leaders of the groups that may have members which were not polled. Leaves out the groups that were removed.
     fn with_members(&self, groups: Vec<Group>, answered: ServerSet) -> Result<Vec<Group>, Failure> {
-        let is_unlisted = |it: ServerId| self.in_file.is_some_and(|listed| usize::from(it.0) >= listed);
-        let may_be_elsewhere = |it: &Group| it.id != GROUP && it.verdict.health() == Health::Waiting;
+        let is_unlisted =
+            |server: ServerId| self.in_file.is_some_and(|listed| usize::from(server.0) >= listed);
+        let may_be_elsewhere = |group: &Group| group.id != GROUP && group.verdict.health() == Health::Waiting;
         let is_unsure =
             |it: &Group| may_be_elsewhere(it) || it.servers().without(answered).iter().any(is_unlisted);
         if !groups.iter().any(is_unsure) {
@@ -119,7 +120,7 @@ impl Group {
     pub(super) fn missed_members(&self, paths: &Paths) -> Vec<(ServerId, ServerId)> {
         let has_missed = |&(old, new): &(ServerId, ServerId)| {
             let lacks_new = |status: &Status| status.membership.members().all(|it| it != new);
-            self.statuses.iter().any(|it| it.server == old.0 && it.votes() && lacks_new(it))
+            self.statuses.iter().any(|status| status.server == old.0 && status.votes() && lacks_new(status))
         };
         paths.broken(self.servers()).map(|path| (path.from, path.to)).filter(has_missed).collect()
     }
@@ -180,7 +181,7 @@ pub(super) fn blocked(
             continue;
         };
         for Group { id, .. } in
-            failed.iter().filter(|it| prepared.iter().any(|(id, _)| id.coordinator == it.id))
+            failed.iter().filter(|group| prepared.iter().any(|(id, _)| id.coordinator == group.id))
         {
             lines.push(format!("group {group} has keys locked by a transaction that waits for group {id}"));
         }

@@ -45,7 +45,7 @@ impl Mesh {
     /// The paths that work and are measured.
     pub(crate) fn links(&self) -> Vec<Link> {
         let heard = self.all.incoming.iter().filter(|it| it.is_heard);
-        heard.filter_map(|it| Some((it.to, it.from, it.round_trip?))).collect()
+        heard.filter_map(|path| Some((path.to, path.from, path.round_trip?))).collect()
     }
 
     /// The sender and the receiver of each broken path.
@@ -60,8 +60,8 @@ impl Mesh {
         voters: ServerSet,
         disk: SyncTimes,
     ) -> Option<String> {
-        let own = self.all.incoming.iter().filter(|it| {
-            it.to == config.me && it.is_heard && voters.contains(it.from) && voters.contains(it.to)
+        let own = self.all.incoming.iter().filter(|path| {
+            path.to == config.me && path.is_heard && voters.contains(path.from) && voters.contains(path.to)
         });
         let farthest = own.filter_map(|path| Some((path.round_trip?, path.from))).max();
         // The last sync of an idle disk says nothing about its next.

@@ -88,7 +88,9 @@ impl Fetch {
 
     /// Whether pieces arrive, or wait for the disk.
     pub(crate) fn is_arriving(&self, now: LocalTime) -> bool {
-        self.0.as_ref().is_some_and(|it| it.has_answered && (it.is_backed_up() || !it.is_silent(now)))
+        self.0
+            .as_ref()
+            .is_some_and(|fetch| fetch.has_answered && (fetch.is_backed_up() || !fetch.is_silent(now)))
     }
 
     /// The snapshot that is arriving, until the first of its bytes are handed over.

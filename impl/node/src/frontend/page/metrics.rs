@@ -128,21 +128,21 @@ fn groups(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> 
         family(to, name, help, None, each, ConstGauge::new)
     };
     let own = |value: fn(&Status) -> u64| {
-        move |it: &GroupReport| it.status.as_ref().filter(|_| it.is_member).map(value)
+        move |group: &GroupReport| group.status.as_ref().filter(|_| group.is_member).map(value)
     };
     let quorum = "Whether the server hears from a write quorum of the group's voters";
-    gauge("group_has_quorum", quorum, &|it| {
-        Some((report.stalled.is_none() && it.verdict.has_quorum()).into())
+    gauge("group_has_quorum", quorum, &|group| {
+        Some((report.stalled.is_none() && group.verdict.has_quorum()).into())
     })?;
     let disputed = "Whether the results of some servers differ, and no majority agrees";
     gauge("group_disputed", disputed, &|it| Some((!it.disputers.is_empty()).into()))?;
     let member = "Whether the server is a member of the group; if not, it forwards requests";
     gauge("group_member", member, &|it| Some(it.is_member.into()))?;
-    gauge("group_voters", "How many servers vote in the group", &|it| {
-        Some(it.membership.voters.len().into())
+    gauge("group_voters", "How many servers vote in the group", &|group| {
+        Some(group.membership.voters.len().into())
     })?;
     let leading =
-        |it: &GroupReport| Some(it.status.as_ref().is_some_and(|status| leads(report, status)).into());
+        |group: &GroupReport| Some(group.status.as_ref().is_some_and(|status| leads(report, status)).into());
     gauge("group_leading", "Whether the server leads the group", &leading)?;
     gauge("group_view_number", "At a member: the number of the promised view", &own(|it| it.view.number))?;
     gauge(

@@ -164,7 +164,8 @@ impl Placement for Backend {
 
     fn joinable_with(&self, group: GroupId) -> BTreeSet<GroupId> {
         let Some(report) = self.store.reach().report() else { return BTreeSet::new() };
-        let quorums = |it: &Membership| (it.voters, it.phase1_quorum, it.phase2_quorum);
+        let quorums =
+            |membership: &Membership| (membership.voters, membership.phase1_quorum, membership.phase2_quorum);
         let working = || report.groups.iter().filter(|it| it.verdict.has_quorum());
         let own = working().find(|it| it.group == group).map(|it| quorums(&it.membership));
         working().filter(|it| Some(quorums(&it.membership)) == own).map(|it| it.group).collect()

@@ -95,7 +95,7 @@ impl Sentinel {
             (Question::Sentinels, _) => array(
                 others
                     .values()
-                    .map(|it| map(describe(format!("{}:{}", it.host, it.port), it, "sentinel")))
+                    .map(|peer| map(describe(format!("{}:{}", peer.host, peer.port), peer, "sentinel")))
                     .collect(),
             ),
             (Question::Address, None) => {

@@ -208,7 +208,8 @@ impl Merge {
                 // Partitions have crossed. An arrival's revision is above those of its keys' earlier changes, so whatever
                 // the lowest one waits for has passed.
                 let rank = |group: &GroupId| {
-                    self.head(*group).map(|it| (it.revision, it.commit.as_ref().map(|it| it.id)))
+                    self.head(*group)
+                        .map(|head| (head.revision, head.commit.as_ref().map(|commit| commit.id)))
                 };
                 group = waiting[place..].iter().copied().min_by_key(rank).unwrap_or(group);
                 break;
@@ -323,7 +324,9 @@ impl Merge {
         let mut changed = self.written.clone();
         for (group, now) in self.now(self.feeds.keys().copied().collect()).await? {
             let Some(feed) = self.feeds.get_mut(&group) else { continue };
-            let is_news = |it: &Applied| it.slot <= now && (it.has_writes() || it.regroup.is_some());
+            let is_news = |applied: &Applied| {
+                applied.slot <= now && (applied.has_writes() || applied.regroup.is_some())
+            };
             if !feed.look_ahead(now).await? || feed.ahead().any(is_news) {
                 changed.insert(group);
                 if changed.len() > 1 {

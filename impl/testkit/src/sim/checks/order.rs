@@ -272,14 +272,14 @@ mod tests {
 
     #[test]
     fn what_fits_one_order_passes() {
-        let fits = |it: &mut History| {
-            it.given(1, 0, Slot(10), 1, b"u");
-            it.returned(1, 1, b"r");
-            it.read(7, 1, b"a");
-            it.acknowledged(2, 1, Slot(20), b"r");
-            it.snapshot_given(1, 2, b"s");
-            it.check_applied(1, Slot(20));
-            assert_eq!(it.told, 2);
+        let fits = |history: &mut History| {
+            history.given(1, 0, Slot(10), 1, b"u");
+            history.returned(1, 1, b"r");
+            history.read(7, 1, b"a");
+            history.acknowledged(2, 1, Slot(20), b"r");
+            history.snapshot_given(1, 2, b"s");
+            history.check_applied(1, Slot(20));
+            assert_eq!(history.told, 2);
         };
         assert_eq!(after(fits), None);
     }
@@ -297,14 +297,14 @@ mod tests {
         blames(ours, "ordered before", |it| it.acknowledged(1, 1, Slot(10), b"r"));
         blames(ours, "stale", |it| it.read(7, 2, b"a"));
         blames(ours, "no machine gave", |it| it.read(7, 0, b"x"));
-        blames(ours, "ends at", |it| {
-            it.acknowledged(2, 0, Slot(20), b"r");
-            it.check_applied(1, Slot(10));
+        blames(ours, "ends at", |history| {
+            history.acknowledged(2, 0, Slot(20), b"r");
+            history.check_applied(1, Slot(10));
         });
         // A machine whose server skips an update returns something else, and is not to blame.
-        blames(ours, "applied next", |it| {
-            it.given(1, 0, Slot(20), 2, b"u");
-            it.returned(1, 1, b"x");
+        blames(ours, "applied next", |history| {
+            history.given(1, 0, Slot(20), 2, b"u");
+            history.returned(1, 1, b"x");
         });
     }
 

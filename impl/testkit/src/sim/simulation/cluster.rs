@@ -70,9 +70,10 @@ impl Scenario {
         };
         let only = self.updates.clone();
         match self.groups {
-            1 => self.run_in(Traffic::world(&self.plan, faults, subject, only), |it: &Requests<Traffic>| {
-                it.application.history.take()
-            }),
+            1 => self
+                .run_in(Traffic::world(&self.plan, faults, subject, only), |requests: &Requests<Traffic>| {
+                    requests.application.history.take()
+                }),
             groups => {
                 self.run_in(Merged::world(&self.plan, groups, faults, subject, only), Merged::take_history)
             }
@@ -144,8 +145,9 @@ impl Scenario {
     }
 
     fn describe(&self, run: &Run) -> String {
-        let strike =
-            |it: &Strike| format!("at {} ms: {:?}, server {}", it.at / NANOS_PER_MILLI, it.fault, it.server);
+        let strike = |strike: &Strike| {
+            format!("at {} ms: {:?}, server {}", strike.at / NANOS_PER_MILLI, strike.fault, strike.server)
+        };
         let kinds =
             if self.kinds.len() == Fault::ALL.len() { "all".into() } else { format!("{:?}", self.kinds) };
         format!(

@@ -25,17 +25,17 @@ impl State {
     pub(super) fn stalls(&mut self, up: ServerSet, variant: Variant) -> Option<()> {
         require(!self.goes_on(up, variant))?;
         let copies = || self.copies(up);
-        let is_right = |it: &Server| it.mistakes == 0 && !it.applier.lacks_state();
+        let is_right = |copy: &Server| copy.mistakes == 0 && !copy.applier.lacks_state();
         // To end a split, they must be a majority of one version, and have their results.
         let can_decide = 2 * up.len() > self.scope.servers
-            && copies().all(|it| it.lost == 0 && copies().all(|other| other.version == it.version));
+            && copies().all(|copy| copy.lost == 0 && copies().all(|other| other.version == copy.version));
         let should_go_on = copies().all(is_right) && (self.end.split().is_none() || can_decide);
         // A voter without a state soon stops voting, because its backlog fills.
-        let takes_updates = |it: &Server| !it.applier.is_split() || variant.is(SPLIT_TAKES_UPDATES);
+        let takes_updates = |copy: &Server| !copy.applier.is_split() || variant.is(SPLIT_TAKES_UPDATES);
         let grows = copies().all(|it| !it.applier.lacks_state()) && copies().any(takes_updates);
-        let stored = |it: &Server| it.snapshot.as_ref().map(|it| it.items);
+        let stored = |copy: &Server| copy.snapshot.as_ref().map(|snapshot| snapshot.items);
         let mut trusted =
-            copies().filter(|it| is_right(it) && copies().all(|other| stored(other) <= stored(it)));
+            copies().filter(|copy| is_right(copy) && copies().all(|other| stored(other) <= stored(copy)));
         let is_resolved = |trusted: &Server| {
             let mut resolved = self.clone();
             resolved.resolve(trusted.id.0, up, variant);
@@ -55,7 +55,9 @@ impl State {
         // A server can count only on slots that no peer has trimmed.
         let is_trimmed = |state: &Self, id: u8| {
             let passed = state.servers[usize::from(id)].passed;
-            state.copies(up).any(|it| it.snapshot.as_ref().is_some_and(|it| it.items > passed))
+            state
+                .copies(up)
+                .any(|copy| copy.snapshot.as_ref().is_some_and(|snapshot| snapshot.items > passed))
         };
         let fetches = up.iter().map(|it| Step::Fetch(it.0));
         let steps: Vec<_> = [Step::Pass, Step::Choose]
@@ -74,8 +76,9 @@ impl State {
             }
         }
         let updates = self.updates(self.log.len());
-        let is_done = |it: &Server| {
-            it.answers(variant) && self.updates(it.snapshot.as_ref().map_or(0, |it| it.items)) == updates
+        let is_done = |copy: &Server| {
+            copy.answers(variant)
+                && self.updates(copy.snapshot.as_ref().map_or(0, |snapshot| snapshot.items)) == updates
         };
         // The search meets a fault of safety by itself.
         self.fault.is_some() || self.is_uncompared || self.copies(up).all(is_done)

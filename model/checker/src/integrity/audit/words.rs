@@ -27,8 +27,8 @@ impl State {
     fn server_described(&self, server: &Server) -> String {
         let quality = |mistakes: u8| if mistakes == 0 { "right" } else { "wrong" };
         let image = |what: &str, image: &Option<Image>| {
-            let told = |it: &Image| {
-                format!(" It has a {} {what} of slot {}.", quality(it.mistakes), self.slot(it.items))
+            let told = |image: &Image| {
+                format!(" It has a {} {what} of slot {}.", quality(image.mistakes), self.slot(image.items))
             };
             image.as_ref().map(told).unwrap_or_default()
         };

@@ -231,14 +231,14 @@ impl Cluster {
 
     /// The voters that have their log, and run a right state machine.
     fn right_copies(&self) -> impl Iterator<Item = &Server> {
-        let works = |it: &Server| {
-            it.process
-                .as_ref()
-                .is_some_and(|it| it.host.busy_until < i64::MAX && it.replica.recovering().is_none())
+        let works = |server: &Server| {
+            server.process.as_ref().is_some_and(|process| {
+                process.host.busy_until < i64::MAX && process.replica.recovering().is_none()
+            })
         };
         let voters = self.epoch().map(|it| it.membership.voters).unwrap_or_default();
-        self.servers.iter().filter(move |it| {
-            voters.contains(it.id) && works(it) && self.around.oracle.is_right(it.machine.state)
+        self.servers.iter().filter(move |server| {
+            voters.contains(server.id) && works(server) && self.around.oracle.is_right(server.machine.state)
         })
     }
 
@@ -248,7 +248,8 @@ impl Cluster {
         }
         self.clients.are_idle = true;
         (0..2 * TERM).for_each(|_| self.tick());
-        let has_state = |it: &Server| it.process.as_ref().is_some_and(|it| !it.host.is_unfit());
+        let has_state =
+            |server: &Server| server.process.as_ref().is_some_and(|process| !process.host.is_unfit());
         if self.right_copies().any(has_state) {
             self.around.oracle.fail_progress("a voter runs and has a state, but no read returns");
         }

@@ -40,9 +40,9 @@ pub(in crate::integrity) const LINEAGE: Decision = Decision {
 fn values_of(server: &Server) -> usize {
     let records = server.disk.records.iter().chain(server.process.iter().flat_map(|it| &it.unsynced));
     records
-        .filter(|it| {
+        .filter(|record| {
             matches!(
-                it,
+                record,
                 Record::Vote { .. } | Record::Learnt { .. } | Record::Committed(_) | Record::Snapshot(_)
             )
         })
@@ -300,7 +300,7 @@ impl Cluster {
 
     fn lack(&self) -> Option<&'static str> {
         let up = || self.servers.iter().filter(|it| it.start_at < i64::MAX);
-        if up().any(|it| it.process.as_ref().is_none_or(|it| it.session.is_none())) {
+        if up().any(|server| server.process.as_ref().is_none_or(|process| process.session.is_none())) {
             Some(NO_SESSION)
         } else if up().any(|it| it.disk.lineage.is_none()) {
             Some("a server has a session, but no lineage")

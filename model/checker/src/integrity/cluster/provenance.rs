@@ -81,7 +81,7 @@ impl Provenance {
 
     pub(super) fn on_heard(&mut self, peer: ServerId, start: Sender, oracle: &mut Oracle) {
         self.heard.insert((peer, start.server));
-        let looks = |it: Sender| (it.server, it.incarnation, it.boots);
+        let looks = |sender: Sender| (sender.server, sender.incarnation, sender.boots);
         if self.rolled_back.contains(start.server)
             && self.logs.values().filter(|it| looks(it.0) == looks(start)).count() == 1
         {

@@ -272,7 +272,7 @@ impl Servers {
     fn in_touch(&self, me: ServerId) -> ServerSet {
         SERVERS
             .into_iter()
-            .filter(|&it| it == me || self.hears(it) && self.hears(me) && !self.is_cut(me, it))
+            .filter(|&peer| peer == me || self.hears(peer) && self.hears(me) && !self.is_cut(me, peer))
             .collect()
     }
 
@@ -282,7 +282,7 @@ impl Servers {
 
     fn skipped(&self, me: ServerId) -> ServerSet {
         let up = if self.reported.who_votes { self.in_touch(me) } else { SERVERS.into_iter().collect() };
-        let sync = |it| if self.reported.hung_voters { self.sync(it) } else { Span::ZERO };
+        let sync = |server| if self.reported.hung_voters { self.sync(server) } else { Span::ZERO };
         timeouts::skipped(self.cluster.replica(me), self.behind(me), up, sync)
     }
 

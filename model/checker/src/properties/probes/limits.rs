@@ -140,7 +140,8 @@ pub const LIMITS: &[Probe] = &[
         name: "a lease request is given up for a newer one",
         witnessed: |step| {
             step.goes_on_leading().is_some_and(|(was, is)| {
-                let oldest = |it: &Leading<Value>| it.lease.rounds.front().map(|round| round.number);
+                let oldest =
+                    |leading: &Leading<Value>| leading.lease.rounds.front().map(|round| round.number);
                 let full = !was.lease.rounds.is_empty() && was.lease.rounds.len() == is.lease.rounds.len();
                 step.input == Input::Renew && full && oldest(was) < oldest(is)
             })

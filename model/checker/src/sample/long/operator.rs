@@ -60,8 +60,9 @@ impl Operator {
             let is_named =
                 |it: ServerId| members.incarnation(it) == Some(cluster.replica(it).durable().incarnation);
             let working: ServerSet = others()
-                .filter(|&it| {
-                    is_named(it) && cluster.replica(it).durable().lacks <= cluster.replica(it).applied()
+                .filter(|&server| {
+                    is_named(server)
+                        && cluster.replica(server).durable().lacks <= cluster.replica(server).applied()
                 })
                 .collect();
             working.len() >= members.phase1_quorum.max(members.phase2_quorum)

@@ -146,7 +146,7 @@ impl<'a> Oracle<'a> {
                 format!("server {} would stop itself at the guard {guard:?}", step.server)
             })?;
         }
-        let holds = |it: &ServerId| cluster.replica(*it).holds_lease(cluster.clock(*it, step.at));
+        let holds = |server: &ServerId| cluster.replica(*server).holds_lease(cluster.clock(*server, step.at));
         let holders = cluster.running().filter(holds).count();
         self.demand("lease exclusivity", holders <= 1, &|| {
             format!("server {} and another both hold a lease", step.server)
@@ -212,8 +212,9 @@ impl<'a> Oracle<'a> {
     /// A server is the first to apply this slot.
     fn decide(&mut self, slot: Slot, command: &Command<Value>, setting: &Setting) -> Result<(), Fault> {
         let last = self.log.last().expect("the log begins with the first state");
-        let votes =
-            || self.votes.iter().filter(|it| (it.0, it.1.epoch, &it.2) == (slot, last.epoch, command));
+        let votes = || {
+            self.votes.iter().filter(|vote| (vote.0, vote.1.epoch, &vote.2) == (slot, last.epoch, command))
+        };
         let voters = |view: View| votes().filter(|it| it.1 == view).map(|it| it.3).collect();
         let is_chosen = votes().any(|it| is_quorum(&last.members, Phase::Two, voters(it.1)));
         self.demand("learnt is chosen", is_chosen, &|| {
@@ -282,8 +283,8 @@ impl<'a> Oracle<'a> {
 
     /// Which running member has not caught up, if any.
     pub(super) fn lagging(&self, cluster: &Cluster<'_>) -> Option<String> {
-        let lags = |it: &ServerId| {
-            let replica = cluster.replica(*it);
+        let lags = |server: &ServerId| {
+            let replica = cluster.replica(*server);
             index(replica.applied().0) + 1 < self.log.len()
                 || replica.recovering().is_some()
                 || replica.repairing().is_some()

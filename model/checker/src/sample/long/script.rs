@@ -84,10 +84,9 @@ impl Script {
         };
         self.setting.is_possible()
             && self.clocks.len() == usize::from(self.setting.servers)
-            && self
-                .clocks
-                .iter()
-                .all(|it| [it.offset, it.drift].iter().all(|it| (-TIME_MAX..TIME_MAX).contains(it)))
+            && self.clocks.iter().all(|clock| {
+                [clock.offset, clock.drift].iter().all(|time| (-TIME_MAX..TIME_MAX).contains(time))
+            })
             && self.steps.is_sorted_by_key(|step| step.0)
             && self.steps.iter().all(|(at, server, event)| {
                 (0..TIME_MAX).contains(at) && is_server(*server) && event.inputs().iter().all(is_known)
@@ -104,7 +103,12 @@ impl Script {
         let script = Self {
             setting: Setting { compares, ..run.setting.clone() },
             clocks: run.clocks.clone(),
-            steps: run.steps.iter().take(STEPS_MAX).map(|it| (it.at, it.server, it.event.clone())).collect(),
+            steps: run
+                .steps
+                .iter()
+                .take(STEPS_MAX)
+                .map(|step| (step.at, step.server, step.event.clone()))
+                .collect(),
             goes_on: property == RECOVERABILITY,
         };
         let steps_left = Cell::new(SHORTENING_STEPS);
@@ -120,7 +124,7 @@ impl Script {
         loop {
             let shorter = shorten_once(best.clone(), &attempt, || steps_left.get() > 0);
             if shorter.len() >= best.len() {
-                let steps = best.into_iter().map(|it| (it.at, it.server, it.event)).collect();
+                let steps = best.into_iter().map(|step| (step.at, step.server, step.event)).collect();
                 return Some(Self { steps, ..script });
             }
             best = shorter;

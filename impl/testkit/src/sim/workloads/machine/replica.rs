@@ -176,23 +176,23 @@ impl StateMachine for Replica {
     }
 
     fn version(&self) -> u32 {
-        self.read(|it| it.read("version", |machine| machine.version())).unwrap_or(0)
+        self.read(|instance| instance.read("version", |machine| machine.version())).unwrap_or(0)
     }
 
     fn applied(&self) -> Option<Slot> {
-        self.read(|it| it.read("applied", |machine| machine.applied()))?
+        self.read(|instance| instance.read("applied", |machine| machine.applied()))?
     }
 
     fn origin(&self) -> Option<u64> {
-        self.read(|it| it.read("origin", |machine| machine.origin()))?
+        self.read(|instance| instance.read("origin", |machine| machine.origin()))?
     }
 
     fn set_origin(&mut self, origin: u64) {
-        self.write(|it| it.write("set_origin", |machine| machine.set_origin(origin)));
+        self.write(|instance| instance.write("set_origin", |machine| machine.set_origin(origin)));
     }
 
     fn recall(&self, slot: Slot) -> Option<Vec<u8>> {
-        let result = self.read(|it| it.read("recall", |machine| machine.recall(slot)))??;
+        let result = self.read(|instance| instance.read("recall", |machine| machine.recall(slot)))??;
         let id = self.history.borrow_mut().recalled(self.server, slot, &result)?;
         Some(self.mistake.mark(self.server, Some(slot), self.burden.pad(id, result)))
     }
@@ -206,7 +206,8 @@ impl StateMachine for Replica {
     }
 
     fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {
-        let update = self.write(|it| it.write("pass_time", |machine| machine.pass_time(server, now)))??;
+        let update =
+            self.write(|instance| instance.write("pass_time", |machine| machine.pass_time(server, now)))??;
         let mut history = self.history.borrow_mut();
         let id = FIRST_OF_MACHINES + history.proposals().len() as u64;
         history.proposed(id, &update);
@@ -214,7 +215,7 @@ impl StateMachine for Replica {
     }
 
     fn note_time(&mut self, now: LocalTime) -> bool {
-        self.write(|it| it.write("note_time", |machine| machine.note_time(now))).unwrap_or(true)
+        self.write(|instance| instance.write("note_time", |machine| machine.note_time(now))).unwrap_or(true)
     }
 
     fn snapshot(&self) -> Option<Vec<u8>> {
@@ -239,7 +240,7 @@ impl StateMachine for Replica {
     }
 
     fn loader(&self) -> Option<Loader> {
-        drop(self.read(|it| it.read("loader", |machine| machine.loader()))??);
+        drop(self.read(|instance| instance.read("loader", |machine| machine.loader()))??);
         let cost = self.cost.clone();
         Some(Box::new(move |snapshot: &mut dyn BufRead| {
             cost.charge_pass();

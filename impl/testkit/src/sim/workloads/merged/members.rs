@@ -30,8 +30,9 @@ pub(super) struct Members {
 impl Members {
     /// Since when all groups have the same members; none if they do not.
     pub(super) fn alike_since(&self) -> Option<i64> {
-        let follows =
-            |it: &Latest| it.servers == self.groups[&GROUP].servers && (it.age.1 || it.age.0 == Slot::NONE);
+        let follows = |latest: &Latest| {
+            latest.servers == self.groups[&GROUP].servers && (latest.age.1 || latest.age.0 == Slot::NONE)
+        };
         self.groups.values().skip(1).all(follows).then_some(self.changed_at)
     }
 

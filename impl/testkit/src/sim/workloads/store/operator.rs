@@ -160,7 +160,7 @@ impl Operator {
             (None, Some(&spare)) => Job::new(Command::AddLearner(spare), Some(DIRECTORY), &topology),
             (None, None) => {
                 let counts = context.counts.borrow();
-                let is_tried = |it| counts.of(it).done > self.before_new_disk.of(it).done;
+                let is_tried = |fault| counts.of(fault).done > self.before_new_disk.of(fault).done;
                 Job::draw(&topology, spares, is_tried, &mut self.rng)
             }
         };
