@@ -113,8 +113,8 @@ elections() {
 }
 
 long-distance() {
-    echo '| link | MB | CUBIC, Mbit/s | BBR, Mbit/s | snapshot | its bytes | catch-up | its bytes | export | its bytes | share of TCP |'
-    echo '| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |'
+    echo '| link | MB | CUBIC, Mbit/s | BBR, Mbit/s | snapshot | its bytes | catch-up | its bytes | export | its bytes |'
+    echo '| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |'
     ci/cluster/wide.sh
 }
 
@@ -123,7 +123,7 @@ detection() {
     cargo run --quiet --release --locked -p leasehold --features variants --example detection >"$raw/detection" || code=$?
     # The score holds even if the list of reasons is out of date.
     ((code == 0 || code == UNEXPLAINED)) || exit $code
-    cat "$raw/detection"
+    head -1 "$raw/detection"
     exit_code=$code
 }
 

@@ -145,8 +145,8 @@ pub mod config {
 pub mod kv {
     #[doc(inline)]
     pub use leasehold_store::kv::{
-        Action, Change, Condition, Entry, GROUPS_MAX, Guard, Key, Lifetime, Listing, Outcome, Question,
-        Reply, STEPS_MAX, Step, Store, Unsteady, Usage, partition_of,
+        Action, Change, Condition, Entry, GROUPS_MAX, Guard, Key, Lifetime, Listing, Outcome, Query, Reply,
+        STEPS_MAX, Step, Store, Unsteady, Usage, partition_of,
     };
 }
 

@@ -26,7 +26,7 @@ Figures = dict[str, float]
 class Download(threading.Thread):
     """One TCP connection from the far end, which takes bytes until it has so many."""
 
-    def __init__(self, link: Link, algorithm: str, wanted: float) -> None:
+    def __init__(self, link: Link, algorithm: str, wanted: int) -> None:
         super().__init__(daemon=True)
         time.sleep(0.5)  # The link empties.
         self.wanted, self.received, self.begun = wanted, 0, time.monotonic()
@@ -96,12 +96,7 @@ def one_round(link: Link, program: str, size: int) -> Figures:
     with closing(Cluster(link, program, snapshot_bytes=10 * size)) as cluster:
         fill(cluster, size)
         figures |= timed(cluster, "catch-up", size, lambda: bring_back(cluster))
-        figures |= timed(cluster, "export", size, lambda: export(cluster))
-        rival = Download(link, "cubic", float("inf"))
-        export(cluster)
-        rival.wanted = 0
-        rival.join()
-        return figures | {"share": rival.received / (rival.received + size)}
+        return figures | timed(cluster, "export", size, lambda: export(cluster))
 
 
 def compare(program: str, shape: Shape, size: int) -> None:
@@ -110,10 +105,7 @@ def compare(program: str, shape: Shape, size: int) -> None:
         rounds = [one_round(link, program, size) for _ in range(int(os.environ.get("ROUNDS", "3")))]
     of = {name: median(figures[name] for figures in rounds) for name in rounds[0]}
     ours = [f"{of[name] / of['cubic']:.2f} | {of[name + ' sent']:.2f}" for name in ["snapshot", "catch-up", "export"]]
-    print(
-        f"| {shape} | {size // MB} | {of['cubic']:.1f} | {of['bbr']:.1f} | {' | '.join(ours)} | {of['share']:.2f} |",
-        flush=True,
-    )
+    print(f"| {shape} | {size // MB} | {of['cubic']:.1f} | {of['bbr']:.1f} | {' | '.join(ours)} |", flush=True)
 
 
 def upgrade(old: str, new: str, order: list[int]) -> None:

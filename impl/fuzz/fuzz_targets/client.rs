@@ -2,7 +2,7 @@
 #![no_main]
 
 use fuzz::round_trip;
-use leasehold::kv::{Change, Question, Reply, Store};
+use leasehold::kv::{Change, Query, Reply, Store};
 use leasehold::state_machine::StateMachine;
 use leasehold_engine::wire::client_message::{Request, Response};
 use libfuzzer_sys::fuzz_target;
@@ -12,7 +12,7 @@ fuzz_target!(|data: &[u8]| {
     round_trip::<Request>(data);
     round_trip::<Response>(data);
     round_trip::<Change>(data);
-    round_trip::<Question>(data);
+    round_trip::<Query>(data);
     round_trip::<Reply>(data);
 
     let mut store = Store::default();

@@ -30,7 +30,7 @@ const BOUND_SPREAD: u64 = 1 << 24;
 
 /// Why a directory was not initialised. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
-enum BeginError {
+enum InitError {
     /// There is nobody to recover from.
     #[error(
         "the cluster has one server only, so nobody else knows what was on its disk: there is nothing to recover from. \
@@ -91,7 +91,7 @@ pub struct Recovered {
 pub fn recover(config: &NodeConfig, recover: Recover) -> Result<Recovered, Error> {
     config.protocol()?;
     if config.servers.len() < 2 {
-        return Err(BeginError::Alone.into());
+        return Err(InitError::Alone.into());
     }
     let former = former_incarnation(config, recover.force)?;
     let incarnation = new_incarnation(recover.at_least.max(former.saturating_add(1)))?;
@@ -113,7 +113,7 @@ fn new_incarnation(at_least: Incarnation) -> Result<Incarnation, Error> {
     let (least, spread) = if at_least <= now { (now, CLOCK_SPREAD) } else { (at_least, BOUND_SPREAD) };
     let most = least.saturating_add(spread);
     if most > Generation::INCARNATION_MAX {
-        return Err(BeginError::TooHigh(most).into());
+        return Err(InitError::TooHigh(most).into());
     }
     let offset = Rng::from_system().below(spread);
     if least == now {
@@ -173,7 +173,7 @@ fn former_incarnation(config: &NodeConfig, force: bool) -> Result<Incarnation, E
     }
     if found.problem.is_none() && found.identity.is_some() && !force {
         let path = config.data.clone();
-        return Err(BeginError::Whole { path, records: found.records.len() }.into());
+        return Err(InitError::Whole { path, records: found.records.len() }.into());
     }
     Ok(found.incarnation)
 }
@@ -182,11 +182,11 @@ pub(crate) fn identity(config: &NodeConfig) -> wal::Identity {
     wal::Identity { cluster: config.cluster, server: config.server }
 }
 
-impl From<BeginError> for Error {
-    fn from(error: BeginError) -> Self {
+impl From<InitError> for Error {
+    fn from(error: InitError) -> Self {
         let kind = match &error {
-            BeginError::TooHigh(_) => ErrorKind::Invalid,
-            BeginError::Alone | BeginError::Whole { .. } => ErrorKind::Other,
+            InitError::TooHigh(_) => ErrorKind::Invalid,
+            InitError::Alone | InitError::Whole { .. } => ErrorKind::Other,
         };
         Self::new(kind, error)
     }
@@ -320,7 +320,7 @@ mod tests {
         init(&config).unwrap();
         assert_matches!(
             recover(&config, WHEN).unwrap_err().downcast_ref(),
-            Some(BeginError::Whole { records: 0, .. })
+            Some(InitError::Whole { records: 0, .. })
         );
         let other = NodeConfig { server: 2, ..config.clone() };
         let error = recover(&other, Recover { force: true, ..WHEN }).unwrap_err();
@@ -334,9 +334,9 @@ mod tests {
         for at_least in [Generation::INCARNATION_MAX, u64::MAX] {
             assert_matches!(
                 recover(&config, Recover { at_least, force: true }).unwrap_err().downcast_ref(),
-                Some(BeginError::TooHigh(_))
+                Some(InitError::TooHigh(_))
             );
         }
-        assert_matches!(recover(&alone, WHEN).unwrap_err().downcast_ref(), Some(BeginError::Alone));
+        assert_matches!(recover(&alone, WHEN).unwrap_err().downcast_ref(), Some(InitError::Alone));
     }
 }

@@ -21,23 +21,23 @@
 //! - If any group has no majority, all updates wait, and so do the reads that follow them. Each other group accepts 16 MiB of waiting
 //!   updates. A client or node queues 64 MiB, and then says that it is busy.
 //! - An executor that is not a member of every group passes its program's requests to the leaders. They fail if no leader executes.
-//! - An executor whose database cannot be trusted, as after `recover`, waits for another executor's checkpoint. While no executor with
+//! - An executor whose database cannot be trusted, as after `recover`, waits for another executor's shared snapshot. While no executor with
 //!   a state is up, nobody gets an answer.
 //! - Each leader must reach an executor. While an executor cannot hear a leader, an update can take a second.
 //! - A result is kept for at least a second, and while its client goes on fetching. Results take 64 to 256 MiB of an executor's memory.
 //! - `StateMachine::extension` is ignored, so there is no Redis port, quota or change feed.
 //!
-//! # Checkpoints
+//! # Shared snapshots
 //!
-//! The groups store a *checkpoint*, which is a snapshot of your machine, and all later updates. One executor takes the checkpoints, and
+//! The groups store one snapshot of your machine, the *shared snapshot*, and all later updates. One executor takes these snapshots, and
 //! only its machine gets `pass_time`. If it fails, another takes over within about four seconds. If a call of its machine hangs, that
 //! takes two seconds more (16 for `snapshot`), or twice as long as its longest call so far.
 //!
-//! A checkpoint is used once a majority of the executors has had the same results. Executors that are down must not fill the others'
+//! A shared snapshot is used once a majority of the executors has had the same results. Executors that are down must not fill the others'
 //! disks, so after `snapshot_bytes` of further updates it is enough that no results have differed. So it is when an executor has no
-//! state without the checkpoint. That raises an alarm.
+//! state without the shared snapshot. That raises an alarm.
 //!
-//! Checkpoints travel through the log, and add up to 50% to the traffic. For the sizes in `docs/operate.md`, count four times your
+//! Shared snapshots travel through the log, and add up to 50% to the traffic. For the sizes in `docs/operate.md`, count four times your
 //! snapshot as the store's size.
 
 mod alarms;
@@ -45,7 +45,6 @@ mod auditing;
 mod background;
 mod backup;
 mod call;
-mod checkpoints;
 mod client;
 mod drive;
 mod entry;
@@ -65,6 +64,7 @@ mod relay;
 mod request;
 mod results;
 mod roles;
+mod snapshot_writer;
 mod start;
 mod stream;
 #[cfg(test)]

@@ -47,9 +47,7 @@ pub use dialect::Dialect;
 pub use feed::is_store;
 pub use quota::Usage;
 pub use reply::{Entry, Outcome, Reply};
-pub use request::{
-    Action, Change, Condition, Guard, Key, Lifetime, Prepare, Question, STEPS_MAX, Step, Tick,
-};
+pub use request::{Action, Change, Condition, Guard, Key, Lifetime, Prepare, Query, STEPS_MAX, Step, Tick};
 pub use router::{Listing, Unsteady};
 pub use store::Store;
 pub use transaction::end_all;

@@ -264,7 +264,8 @@ impl Generator {
                 destination,
                 load,
                 clients,
-                (prefix, &keys),
+                prefix,
+                &keys,
                 &owners,
                 Rng::seeded(rng.next_u64()),
             )?);

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crate::support::{Cluster, connect, edit_config, wait_until};
-use leasehold::kv::Question;
+use leasehold::kv::Query;
 use leasehold::testbed::free_addresses;
 use leasehold_engine::wire::names::Resolver;
 
@@ -55,11 +55,11 @@ fn servers_that_cannot_be_looked_up_yet_are_found_later_and_again_where_they_mov
     cluster.stop(0);
     // Nothing can be decided before the second server has found the third.
     client.store().put("colour", "green").wait().unwrap();
-    let question = Question::Get { key: "colour".into() }.encode();
+    let query = Query::Get { key: "colour".into() }.encode();
     let moved = "server-2.test:7000".parse().ok();
     let impatient = client.with_timeout(Duration::from_secs(2));
     wait_until("the client finds the server that moved", || {
-        let stale = impatient.read_stale(&question, moved.clone()).wait();
+        let stale = impatient.read_stale(&query, moved.clone()).wait();
         stale.is_ok_and(|stale| stale.server == addresses[3])
     });
     cluster.stop(1);

@@ -3,7 +3,7 @@
 use crate::support::{Cluster, Ran, Run, TIMEOUT, connect, http, leasehold, set, wait_for, wait_until};
 use leasehold::client::Client;
 use leasehold::data::{self, Recover};
-use leasehold::kv::{Change, Question, Reply, Store, partition_of};
+use leasehold::kv::{Change, Query, Reply, Store, partition_of};
 use leasehold::spec::{self, ServerId, Slot};
 use leasehold::state_machine::{Extension, StateMachine};
 use leasehold_engine::support::rng::Rng;
@@ -69,7 +69,7 @@ fn assert_serves(cluster: &Cluster, server: u8, group: u16) {
     let put = handle.propose(Change::Put { key: key.clone(), value: value.clone() }.encode());
     let (done, result) = std::sync::mpsc::channel();
     std::thread::spawn(move || {
-        done.send(put.wait().and_then(|_| handle.read(Question::Get { key }.encode()).wait()))
+        done.send(put.wait().and_then(|_| handle.read(Query::Get { key }.encode()).wait()))
     });
     let read = result
         .recv_timeout(TIMEOUT)

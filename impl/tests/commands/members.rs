@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::support::{Cluster, Run, assert_there, connect, edit_config, leasehold, put, wait_until};
 use leasehold::ErrorKind;
 use leasehold::config::NodeConfig;
-use leasehold::kv::{Question, Reply};
+use leasehold::kv::{Query, Reply};
 use leasehold::spec::{ServerId, ServerSet};
 use leasehold::status::ServerRole;
 use leasehold_engine::wire::members::{Contacts, Members};
@@ -95,18 +95,18 @@ fn a_learner_answers_by_itself_and_nobody_waits_for_it_until_it_gets_a_vote() {
     };
     votes(&[0, 1, 2]);
     put(&client, 7);
-    let question = Question::Get { key: b"k7".to_vec() }.encode();
+    let query = Query::Get { key: b"k7".to_vec() }.encode();
     let from = || Some(cluster.address(3).into());
     wait_until("the learner has learnt", || {
-        let stale = client.read_stale(&question, from()).wait().unwrap();
+        let stale = client.read_stale(&query, from()).wait().unwrap();
         stale.server == cluster.address(3) && Reply::decode(&stale.value) == Ok(Reply::Found("v7".into()))
     });
     // A read at the learner reflects every previously acknowledged update.
     let reads = || cluster.node(3).status().unwrap().counters.reads;
     for index in 8..40 {
         put(&client, index);
-        let question = Question::Get { key: format!("k{index}").into() }.encode();
-        let found = client.read_at(&question, cluster.address(3).into()).wait().unwrap();
+        let query = Query::Get { key: format!("k{index}").into() }.encode();
+        let found = client.read_at(&query, cluster.address(3).into()).wait().unwrap();
         assert_eq!(Reply::decode(&found), Ok(Reply::Found(format!("v{index}").into())));
     }
     assert!(reads() > 16, "it was mostly the learner that answered");
@@ -225,11 +225,11 @@ fn one_operation_after_a_server_has_joined_is_enough_for_a_client_to_outlive_all
     let config = NodeConfig::load_for_client(&cluster.client_config_path()).unwrap();
     let [writer, reader, stale_reader] = [(); 3].map(|()| connect(&config.destination(None).unwrap()));
     cluster.tell_client_of(cluster.addresses());
-    let question = Question::Get { key: b"k".to_vec() }.encode();
+    let query = Query::Get { key: b"k".to_vec() }.encode();
     let operate = || {
         writer.store().put("k", "v").wait().unwrap();
-        reader.in_group(1).read(&question).wait().unwrap();
-        stale_reader.read_stale(&question, None).wait().unwrap();
+        reader.in_group(1).read(&query).wait().unwrap();
+        stale_reader.read_stale(&query, None).wait().unwrap();
     };
     operate();
     for (old, new) in (0..3).zip(1..) {

@@ -50,7 +50,7 @@ fn assert_comes_back(groups: u16, is_merged: bool) {
     let last = (0..machines).map(|group| add(&nodes[0], group).0).max().unwrap();
     assert!(salvage(1).unwrap_err().to_string().contains("a server has it open"));
     drop(nodes);
-    // One merged disk alone may lack the checkpoint by which another of its groups was trimmed.
+    // One merged disk alone may lack the shared snapshot by which another of its groups was trimmed.
     assert!(salvage(1).map_or(is_merged, |it| !it.is_complete));
     assert!(salvage(2).unwrap().is_complete);
 

@@ -143,7 +143,7 @@ fn all_copies_agree_and_the_history_is_linearizable_while_leaders_die_and_an_exe
             history.await_more();
             accounts.launch(leader, "execute");
         }
-        // A deposit takes more than ten bytes, so the new disk cannot do without a checkpoint.
+        // A deposit takes more than ten bytes, so the new disk cannot do without a shared snapshot.
         wait_until("trimming", || {
             accounts.execution(0).is_some_and(|it| it.retained_bytes < 10 * it.applied.0)
         });

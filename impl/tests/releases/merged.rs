@@ -1,4 +1,4 @@
-//! The data of a server that merges three groups: entries in its log, and snapshots with a checkpoint. No command runs such a server,
+//! The data of a server that merges three groups: entries in its log, and the groups' snapshots, which hold a shared snapshot. No command runs such a server,
 //! so with `RECORD_RELEASE` set the test writes the data through the library.
 
 use std::collections::BTreeSet;
@@ -25,7 +25,7 @@ const UPDATES: u8 = 150;
 #[derive(Default)]
 struct Journal {
     updates: Vec<u8>,
-    /// How many of them came from a checkpoint.
+    /// How many of them came from a shared snapshot.
     restored: u8,
     is_primary: bool,
 }
@@ -70,13 +70,13 @@ fn start(here: &Installation, snapshot_slots: u64) -> Node {
 
 fn record(to: &Path) {
     let here = Installation::empty();
-    // The last updates are in no snapshot and no checkpoint.
+    // The last updates are in no snapshot, shared or not.
     for (snapshot_slots, updates) in [(16, 0..UPDATES - 10), (1_000, UPDATES - 10..UPDATES)] {
         let node = start(&here, snapshot_slots);
         // The server gives its updates to the groups that it leads, in turn.
         let leads = |group| node.group(group).status().is_some_and(|it| it.lease_remaining_ms.is_some());
         wait_until("it leads all groups", || (0..GROUPS).all(leads));
-        wait_until("it writes checkpoints", || node.read("is primary").wait().unwrap() == [1]);
+        wait_until("it writes shared snapshots", || node.read("is primary").wait().unwrap() == [1]);
         for update in updates {
             node.propose(vec![update]).wait().unwrap();
         }
@@ -115,7 +115,7 @@ fn a_released_server_that_merges_groups_continues_with_every_update_in_its_place
         assert_eq!(node.propose(vec![UPDATES]).wait().unwrap().0, Slot(u64::from(UPDATES) + 1));
         assert_eq!(node.read("").wait().unwrap(), Vec::from_iter(0..=UPDATES));
         let restored = node.read("restored").wait().unwrap()[0];
-        assert!((1..UPDATES).contains(&restored), "a checkpoint and entries are both read: {restored}");
+        assert!((1..UPDATES).contains(&restored), "a shared snapshot and entries are both read: {restored}");
         node.stop().unwrap();
     }
 }

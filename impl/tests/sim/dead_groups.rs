@@ -10,7 +10,7 @@ use leasehold::sim::Plan;
 use leasehold_engine::support::clock::millis;
 use leasehold_store::client::feed::{self, Start, Watcher};
 use leasehold_store::kv::router::{Groups, Router};
-use leasehold_store::kv::{Action, Change, Question, Reply, Step, partition_of};
+use leasehold_store::kv::{Action, Change, Query, Reply, Step, partition_of};
 use leasehold_testkit::sim::workloads::store::scripted::Scripted;
 use leasehold_testkit::sim::world::World;
 use leasehold_testkit::sim::world::workload::Chore;
@@ -99,7 +99,7 @@ async fn use_keys(router: Router<impl Groups>, dead: GroupId, blocked: Rc<Cell<u
                 Ok((_, Reply::Outcomes(_))),
                 "group {dead} holds up a key of group {group}: {written:?}"
             );
-            assert_matches!(router.ask(Question::Get { key: key(group, nth) }).await, Ok(Reply::Found(_)));
+            assert_matches!(router.ask(Query::Get { key: key(group, nth) }).await, Ok(Reply::Found(_)));
         }
     }
 }

@@ -85,7 +85,7 @@ fn fresh_reads_behind_several_leaders_ask_their_servers() {
     seeds::assert_nearly_all(&counts, |&[_, after_asking]| after_asking > 0);
 }
 
-/// In both runs one executor waits for a checkpoint, and a server fails. The third server is in a slow call, or only orders.
+/// In both runs one executor waits for a shared snapshot, and a server fails. The third server is in a slow call, or only orders.
 #[needs::long]
 #[test]
 fn an_executor_without_a_state_is_not_expected_to_answer() {

@@ -134,10 +134,10 @@ fn a_database_that_is_ahead_of_the_only_snapshot_does_not_hold_up_an_election() 
     pass(1, 125_718_143..125_718_144);
 }
 
-/// With this seed, the only other executor would lose its data directory while the first still waits for a checkpoint.
+/// With this seed, the only other executor would lose its data directory while the first still waits for a shared snapshot.
 #[needs::long]
 #[test]
-fn an_executor_that_waits_for_a_checkpoint_does_not_count_as_a_copy() {
+fn an_executor_that_waits_for_a_shared_snapshot_does_not_count_as_a_copy() {
     pass(3, 117_157..117_158);
 }
 

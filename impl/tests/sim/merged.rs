@@ -69,7 +69,7 @@ fn a_bundle_that_a_former_member_passes_on_is_not_refused() {
 /// With this seed, one group of a healthy server votes for a second under load, while it waits for a snapshot.
 #[needs::long]
 #[test]
-fn the_checkpoints_of_a_lagging_group_do_not_fill_the_disk() {
+fn the_shared_snapshots_of_a_lagging_group_do_not_fill_the_disk() {
     run(710_445_532).unwrap_or_else(|failure| panic!("{failure}"));
 }
 
@@ -144,7 +144,7 @@ fn a_miscounting_executor_halts_and_nobody_restores_its_state() {
             assert!(world.now < millis(20_000).0, "nobody has halted");
             world.advance(true, true)?;
         }
-        // All start from the latest checkpoint, the wrong one too.
+        // All start from the latest shared snapshot, the wrong one too.
         (0..plan.servers.into()).for_each(|server| world.end(server, Fault::Kill, millis(100)));
         world.run()
     });

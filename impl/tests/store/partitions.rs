@@ -5,7 +5,7 @@ use std::process::Command;
 
 use crate::support::{Cluster, Ran, Run, connect, joined, leasehold, stdout_of, wait_until};
 use leasehold::config::NodeConfig;
-use leasehold::kv::{Action, Change, Condition, Guard, Outcome, Question, Reply, Step, Store, partition_of};
+use leasehold::kv::{Action, Change, Condition, Guard, Outcome, Query, Reply, Step, Store, partition_of};
 use leasehold::node::Node;
 use leasehold_engine::host::NodeError;
 
@@ -158,7 +158,7 @@ fn a_group_is_at_the_servers_that_were_named_and_is_reached_by_way_of_any() {
     let put = Change::Put { key: b"a".to_vec(), value: b"1".to_vec() }.encode();
     let (_, created) = first.group(1).propose(put).wait().unwrap();
     assert_eq!(Reply::decode(&created), Ok(Reply::Created));
-    let found = first.group(1).read(Question::Get { key: b"a".to_vec() }.encode()).wait().unwrap();
+    let found = first.group(1).read(Query::Get { key: b"a".to_vec() }.encode()).wait().unwrap();
     assert_eq!(Reply::decode(&found), Ok(Reply::Found(b"1".to_vec())));
     let mut only_first = cluster.destination();
     only_first.servers.truncate(1);
@@ -172,7 +172,7 @@ fn a_group_is_at_the_servers_that_were_named_and_is_reached_by_way_of_any() {
     restart(&mut cluster);
     wait_until("server 0 has the group again", || has_it(cluster.node(0)));
     let last = cluster.node(3);
-    let found = last.group(1).read(Question::Get { key: b"a".to_vec() }.encode()).wait().unwrap();
+    let found = last.group(1).read(Query::Get { key: b"a".to_vec() }.encode()).wait().unwrap();
     assert_eq!((has_it(last), Reply::decode(&found)), (false, Ok(Reply::Found(b"1".to_vec()))));
     assert_eq!(store.get("a").wait().unwrap(), Some(b"1".to_vec()));
     assert_eq!(store.get("b").wait().unwrap(), Some(b"2".to_vec()));

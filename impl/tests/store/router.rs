@@ -9,7 +9,7 @@ use leasehold::state_machine::Extension;
 use leasehold::{Error, ErrorKind};
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_store::kv::router::*;
-use leasehold_store::kv::{Action, Prepare, Question, Reply, Step, Store};
+use leasehold_store::kv::{Action, Prepare, Query, Reply, Step, Store};
 use leasehold_store::pending::Pending;
 use spec::Slot;
 use spec::shard::{GroupId, Move};
@@ -51,8 +51,8 @@ impl Groups for Stores {
         })
     }
 
-    fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>> {
-        self.answer(group, |(store, _)| store.query(&question))
+    fn read(&self, group: GroupId, query: Vec<u8>) -> Pending<Vec<u8>> {
+        self.answer(group, |(store, _)| store.query(&query))
     }
 
     async fn pause(&self, _: Duration) {}
@@ -96,7 +96,7 @@ fn a_group_is_removed_only_when_it_is_empty_and_nobody_waits_for_its_decisions()
         assert_eq!(router.move_partitions(&all, Move { from: 1, to: 0 }).await, Ok(true));
         assert_eq!(router.remove(1).await, Err(Error::new(ErrorKind::NoAnswer, "late")));
         assert_eq!(router.move_partitions(&all, Move { from: 0, to: 1 }).await, Ok(false), "it is closed");
-        assert_eq!(router.ask(Question::Get { key }).await, Ok(Reply::Found("1".into())));
+        assert_eq!(router.ask(Query::Get { key }).await, Ok(Reply::Found("1".into())));
         assert_eq!(router.remove(1).await, Ok(true));
     });
     let (directory, mut restored) = (&groups.0.lock().unwrap()[0].0, Store::shard(0, GROUPS));
@@ -113,6 +113,6 @@ fn a_steward_that_has_not_heard_of_the_coordinator_aborts_nothing_that_was_commi
         for _ in 0..2 {
             steward.tend(2, &mut known).await.unwrap();
         }
-        assert_eq!(router.ask(Question::Get { key }).await, Ok(Reply::Found("1".into())));
+        assert_eq!(router.ask(Query::Get { key }).await, Ok(Reply::Found("1".into())));
     });
 }

@@ -183,7 +183,7 @@ impl Ask {
         let request = Request { deadline, ..Request::new(vec![self.scope.clone()], Variant::Correct, 1) };
         let system = request.system(0).asking(question);
         let outcome =
-            search::explore_system(Method::from(self.engine), system, (&request, 0), &Progress::new(1));
+            search::explore_system(Method::from(self.engine), system, &request, 0, &Progress::new(1));
         outcome.into_answer(name).map_err(|reason| Unanswered(reason.into()))
     }
 }

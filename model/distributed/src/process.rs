@@ -215,8 +215,7 @@ impl<'a> Process<'a> {
                     report.processes.iter().map(|usage| usage.peak_bytes).max().unwrap_or_default();
                 let mut options = Options::default();
                 options.first = first;
-                let found =
-                    summary.found((&common.system, &common.shared), &limits, options, (end, peak_bytes));
+                let found = summary.found(&common.system, &common.shared, &limits, options, end, peak_bytes);
                 let mut outcome = search::outcome(&common.system, found, &limits, started);
                 if finished.lost.is_some() {
                     outcome.incomplete = Some("a process was lost");

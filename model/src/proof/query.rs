@@ -210,7 +210,7 @@ impl<'a> Page<'a> {
             let name = self.writer.definition(index, next);
             let after = if next { ", after the action" } else { "" };
             let about = format!("define {}{after}: {}", definition.name, definition.doc);
-            self.define(&about, (&name, &definition.parameters), &definition.body, (Vec::new(), next));
+            self.define(&about, &name, &definition.parameters, &definition.body, Vec::new(), next);
         }
     }
 
@@ -218,9 +218,11 @@ impl<'a> Page<'a> {
     fn define(
         &mut self,
         about: &str,
-        (name, parameters): (&str, &[Variable]),
+        name: &str,
+        parameters: &[Variable],
         body: &Term,
-        (mut names, next): (Vec<Smt>, bool),
+        mut names: Vec<Smt>,
+        next: bool,
     ) {
         names.extend(parameters.iter().map(|parameter| Smt::atom(&parameter.name)));
         let sort = Smt::atom(self.machine().sort_name(body.sort));
@@ -257,7 +259,7 @@ impl<'a> Page<'a> {
         for set in &action.sets {
             let name = self.writer.symbol(set.symbol, true);
             let about = format!("{} after the action", self.machine().symbols[set.symbol].name);
-            self.define(&about, (&name, &set.variables), &set.term, (names.clone(), false));
+            self.define(&about, &name, &set.variables, &set.term, names.clone(), false);
             self.ask(set.symbol, Asked::After);
         }
     }

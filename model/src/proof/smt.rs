@@ -107,7 +107,7 @@ impl Writer<'_> {
                 self.operation(*operator, self.terms(arguments, names, next))
             }
             Node::Quantified(quantifier, variables, body) => {
-                self.quantified(*quantifier, variables, body, (names, next))
+                self.quantified(*quantifier, variables, body, names, next)
             }
         }
     }
@@ -142,7 +142,8 @@ impl Writer<'_> {
         quantifier: Quantifier,
         variables: &[Variable],
         body: &Term,
-        (names, next): (&mut Vec<Smt>, bool),
+        names: &mut Vec<Smt>,
+        next: bool,
     ) -> Smt {
         let outside = names.len();
         let Some(sizes) = self.sizes else {

@@ -63,20 +63,20 @@ pub fn svg(system: &System, path: &Steps) -> String {
 
 /// Draws a path for a page with several diagrams: `id` distinguishes them, and `title` is for screen readers.
 pub fn titled(system: &System, path: &Steps, id: &str, title: &str) -> String {
-    draw(&Chart::of(system, path), (id, title), |drawing| drawing.verdict(system, path)).svg
+    draw(&Chart::of(system, path), id, title, |drawing| drawing.verdict(system, path)).svg
 }
 
 pub(crate) fn picture(system: &System, path: &Steps) -> Picture {
-    draw(&Chart::of(system, path), ("run", TITLE), |drawing| drawing.verdict(system, path))
+    draw(&Chart::of(system, path), "run", TITLE, |drawing| drawing.verdict(system, path))
 }
 
 /// Draws a trace that has no scope. Its last step may violate a property.
 pub(crate) fn of_chart(chart: &Chart, violated: Option<&str>) -> Picture {
-    draw(chart, ("run", TITLE), |drawing| violated.into_iter().for_each(|it| drawing.violated(it)))
+    draw(chart, "run", TITLE, |drawing| violated.into_iter().for_each(|it| drawing.violated(it)))
 }
 
 /// Draws every step, and then lets `end` draw what is wrong after the last one.
-fn draw(chart: &Chart, (id, title): (&str, &str), end: impl FnOnce(&mut Drawing)) -> Picture {
+fn draw(chart: &Chart, id: &str, title: &str, end: impl FnOnce(&mut Drawing)) -> Picture {
     let mut drawing = Drawing::new(id, chart.lanes.clone(), chart.rows.len() + 1);
     (1..).zip(&chart.rows).for_each(|(number, row)| drawing.step(number, row));
     drawing.bars(&[chart.first].into_iter().chain(chart.rows.iter().map(|it| it.leases)).collect::<Vec<_>>());
@@ -165,7 +165,7 @@ impl Drawing {
         if *writes {
             self.disk(server, number);
         }
-        chosen.iter().for_each(|&it| self.chosen((server, number), it));
+        chosen.iter().for_each(|&it| self.chosen(server, number, it));
     }
 
     /// What the last state of a path violates, and the cycle of a failure of progress.
@@ -279,7 +279,7 @@ impl Drawing {
     }
 
     /// Marks the vote that chooses a value, unless that is the `former` one. The rows below move down, so they are drawn later.
-    fn chosen(&mut self, (server, row): (ServerId, usize), (slot, value, former): Chosen) {
+    fn chosen(&mut self, server: ServerId, row: usize, (slot, value, former): Chosen) {
         let (colour, conflict) = match former {
             Some(former) if former == value => return,
             Some(former) => (CRASH, format!(", where {former:?} was chosen before")),

@@ -71,7 +71,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         if self.rules.may_pre_vote(self.is_far_ahead_of(committed)) {
             effects.send_at_once(view.leader, Message::PreVote { view }); // It promises nothing.
         } else {
-            self.on_catch_up(view.leader, (committed.next(), Slot::LAST), effects);
+            self.on_catch_up(view.leader, committed.next(), Slot::LAST, effects);
         }
     }
 

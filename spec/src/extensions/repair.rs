@@ -70,7 +70,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// Answers a server that repairs its disk with the values known to be chosen, even if this server takes no part itself.
     pub(crate) fn on_lack(&mut self, from: ServerId, first: Slot, up_to: Slot, effects: &mut Effects<V>) {
-        self.on_catch_up(from, (first, Slot::LAST), effects);
+        self.on_catch_up(from, first, Slot::LAST, effects);
         self.fill_up_to(up_to, effects);
     }
 

@@ -544,7 +544,7 @@ mod tests {
 
     /// Whether a leader of so many servers is still in its view after a thousand terms. It reaches the servers `0..reached`, which
     /// grant every round. Only the servers `0..voting` vote for its proposal.
-    fn keeps_its_view(servers: u8, (reached, voting): (u8, u8), delays: &Delays) -> bool {
+    fn keeps_its_view(servers: u8, reached: u8, voting: u8, delays: &Delays) -> bool {
         let mut replica = start(Config::new(ME, servers, Span(900)));
         replica.campaign(NOW, &mut Effects::new());
         (0..servers).for_each(|from| _ = give(&mut replica, ServerId(from), promise(MINE)));
@@ -567,20 +567,20 @@ mod tests {
     #[test]
     fn a_leader_keeps_its_view_while_its_quorum_needs_voters_that_are_catching_up() {
         let catching_up = |servers| Delays { catching_up: set(servers), ..Delays::default() };
-        assert!(!keeps_its_view(3, (2, 1), &Delays::default()));
-        assert!(keeps_its_view(3, (2, 1), &catching_up(&[1])));
-        assert!(keeps_its_view(5, (3, 1), &catching_up(&[1, 2])));
-        assert!(keeps_its_view(5, (3, 2), &Delays { advancing: set(&[2]), ..catching_up(&[2]) }));
+        assert!(!keeps_its_view(3, 2, 1, &Delays::default()));
+        assert!(keeps_its_view(3, 2, 1, &catching_up(&[1])));
+        assert!(keeps_its_view(5, 3, 1, &catching_up(&[1, 2])));
+        assert!(keeps_its_view(5, 3, 2, &Delays { advancing: set(&[2]), ..catching_up(&[2]) }));
     }
 
     #[test]
     fn a_leader_makes_way_despite_a_catch_up_if_it_can_never_commit_or_the_others_have_a_quorum() {
         let delays = Delays { catching_up: set(&[2]), advancing: set(&[2]), ..Delays::default() };
-        assert!(!keeps_its_view(5, (3, 1), &delays), "that voter will complete no quorum");
-        assert!(!keeps_its_view(5, (3, 2), &Delays { advancing: set(&[]), ..delays.clone() }));
-        assert!(!keeps_its_view(5, (5, 2), &delays), "servers 1, 3 and 4 have room");
-        assert!(!keeps_its_view(5, (3, 2), &Delays { heard_elsewhere: set(&[3, 4]), ..delays.clone() }));
-        assert!(keeps_its_view(5, (3, 2), &Delays { heard_elsewhere: set(&[3]), ..delays }));
+        assert!(!keeps_its_view(5, 3, 1, &delays), "that voter will complete no quorum");
+        assert!(!keeps_its_view(5, 3, 2, &Delays { advancing: set(&[]), ..delays.clone() }));
+        assert!(!keeps_its_view(5, 5, 2, &delays), "servers 1, 3 and 4 have room");
+        assert!(!keeps_its_view(5, 3, 2, &Delays { heard_elsewhere: set(&[3, 4]), ..delays.clone() }));
+        assert!(keeps_its_view(5, 3, 2, &Delays { heard_elsewhere: set(&[3]), ..delays }));
     }
 
     /// What a leader knows if the other two voters have this round trip, and all disks are fast.

@@ -340,7 +340,7 @@ impl Applier {
             RestorePlan::Head => {}
             RestorePlan::All => {
                 (self.trust.database, self.lacks_state) = (Database::Own, false);
-                // The merged order may keep the lost round after its checkpoint, so a later start may pass that verdict again.
+                // The merged order may keep the lost round after its shared snapshot, so a later start may pass that verdict again.
                 self.trust.trusted_up_to = self.trust.trusted_up_to.max(self.trust.overruled_at.take());
                 self.trust.version_since = self.trust.version_since.min(slot);
                 self.trust.audited_up_to = self.on_disk.map(|_| slot);
@@ -351,10 +351,10 @@ impl Applier {
         (self.position, self.restored, self.last_update) = (Some(slot), slot, last_update);
     }
 
-    /// The merged order is trimmed up to a checkpoint with this copy's last update. Entries of the audit have no slot there, so this copy
-    /// may have missed the verdict on its results, and then needs the checkpoint's state.
-    pub fn on_trimmed(&mut self, audit: &Audit, checkpoint: Slot) {
-        if self.position == Some(checkpoint) && !audit.confirms(checkpoint) {
+    /// The merged order is trimmed up to a shared snapshot with this copy's last update. Entries of the audit have no slot there, so this copy
+    /// may have missed the verdict on its results, and then needs the shared snapshot's state.
+    pub fn on_trimmed(&mut self, audit: &Audit, shared_snapshot: Slot) {
+        if self.position == Some(shared_snapshot) && !audit.confirms(shared_snapshot) {
             (self.position, self.lacks_state) = (None, true);
         }
     }
@@ -573,13 +573,13 @@ pub fn slot_of(sessions: &Sessions, session: SessionId, sequence: u64) -> Option
     sessions.slot_of(session, sequence)
 }
 
-/// How far a stream of the merged order may be trimmed: up to the checkpoint of one tick ago, so that an executor which lags a
+/// How far a stream of the merged order may be trimmed: up to the shared snapshot of one tick ago, so that an executor which lags a
 /// little need not restore the whole state.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash, Debug)]
 pub struct Trim([u64; 2]);
 
 impl Trim {
-    /// The latest whole checkpoint covers the stream up to this offset.
+    /// The latest whole shared snapshot covers the stream up to this offset.
     pub fn on_tick(&mut self, covered: u64) {
         self.0 = [covered, self.0[0]];
     }

@@ -12,7 +12,7 @@
 //! the *verdict*, and *settle* the round. Two hashes of one version that differ *split* the round, until its verdict. All of that is a
 //! function of the log, so every copy derives the same verdict.
 //!
-//! - A frozen state becomes a snapshot, a checkpoint or a backup only once it is [confirmed](Audit::confirms). So whoever has a snapshot
+//! - A frozen state becomes a snapshot or a backup only once it is [confirmed](Audit::confirms). So whoever has a snapshot
 //!   may send it, and whoever gets one may believe it.
 //! - A copy that differs from a verdict is [outvoted](Outvoted), and stops.
 //! - In a split no copy answers, and no update is accepted.
@@ -212,7 +212,7 @@ impl Audit {
         self.tally.last_update
     }
 
-    /// Whether this copy's state after an update may become a snapshot, a checkpoint or a backup. The copy must have applied the log
+    /// Whether this copy's state after an update may become a snapshot or a backup. The copy must have applied the log
     /// since then itself, without being outvoted.
     #[inline]
     pub fn confirms(&self, last_update: Slot) -> bool {

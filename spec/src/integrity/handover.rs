@@ -39,8 +39,10 @@ pub enum Handover {
 /// `voters` are the others that are heard, keep up and are not in doubt, each with the slot that its state machine has applied.
 pub fn decide(
     is_unfit: bool,
-    (waited, limit): (Span, Span),
-    (applied, last): (Slot, Slot),
+    waited: Span,
+    limit: Span,
+    applied: Slot,
+    last: Slot,
     voters: impl Iterator<Item = (Slot, ServerId)>,
 ) -> Handover {
     match voters.max() {

@@ -159,12 +159,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// Reconciliation, at the server that is asked: sends as many chosen values as fit, or offers a snapshot that covers them. The values
     /// go in small parts, so that a lost datagram costs little.
-    pub(crate) fn on_catch_up(
-        &mut self,
-        from: ServerId,
-        (first, last): (Slot, Slot),
-        effects: &mut Effects<V>,
-    ) {
+    pub(crate) fn on_catch_up(&mut self, from: ServerId, first: Slot, last: Slot, effects: &mut Effects<V>) {
         let history = &self.durable.history;
         let first = first.max(Slot(1));
         if first <= history.base() {

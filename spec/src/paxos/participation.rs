@@ -60,7 +60,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
         &mut self,
         _: &Permit,
         view: View,
-        (slot, command): (Slot, Command<V>),
+        slot: Slot,
+        command: Command<V>,
         effects: &mut Effects<V>,
     ) {
         self.persist(Record::Vote { view, slot, command }, effects);

@@ -70,13 +70,12 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
     pub(crate) fn paths(&self) -> Paths {
         let (me, mut transfers) = (self.setup.server, Vec::new());
         for group in self.groups.hosted() {
-            transfers
-                .extend(group.sending.progress(self.now).map(|(to, it)| it.of(group.id, (me, to), true)));
+            transfers.extend(group.sending.progress(self.now).map(|(to, it)| it.of(group.id, me, to, true)));
             transfers.extend(
                 group
                     .lagging
                     .iter()
-                    .filter_map(|(&to, it)| Some(it.progress(self.now)?.of(group.id, (me, to), false))),
+                    .filter_map(|(&to, it)| Some(it.progress(self.now)?.of(group.id, me, to, false))),
             );
         }
         Paths { incoming: self.peers.paths(&self.io.endpoint, self.now), transfers }

@@ -72,7 +72,7 @@ impl Progress {
         Self { bytes: moved.end, total_bytes, bytes_per_second: per_second.unwrap_or(0) }
     }
 
-    pub(crate) fn of(self, group: u16, (from, to): (ServerId, ServerId), is_snapshot: bool) -> Transfer {
+    pub(crate) fn of(self, group: u16, from: ServerId, to: ServerId, is_snapshot: bool) -> Transfer {
         let Self { bytes, total_bytes, bytes_per_second } = self;
         Transfer { group, from, to, is_snapshot, bytes, total_bytes, bytes_per_second }
     }
@@ -161,11 +161,7 @@ mod tests {
     #[test]
     fn a_transfer_that_was_taken_over_has_the_rate_of_its_own_bytes() {
         let after = |ms| {
-            Progress::new(5_000_000..7_500_000, 25_000_000, millis(ms)).of(
-                1,
-                (ServerId(0), ServerId(3)),
-                true,
-            )
+            Progress::new(5_000_000..7_500_000, 25_000_000, millis(ms)).of(1, ServerId(0), ServerId(3), true)
         };
         assert_eq!(
             after(2_000).to_string(),

@@ -156,7 +156,7 @@ mod tests {
             (
                 |config| {
                     (config.founders, config.servers) =
-                        (Some(3), [&config.servers[..], &config.servers[2..]].concat())
+                        (Some(3), [&config.servers[..], &config.servers[2..]].concat());
                 },
                 &[],
             ),

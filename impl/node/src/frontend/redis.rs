@@ -5,12 +5,12 @@
 //!
 //! ```
 //! # use leasehold_node::frontend::redis::{Request, Session, decode};
-//! # use leasehold_store::kv::{Change, Question, Reply, Store};
+//! # use leasehold_store::kv::{Change, Query, Reply, Store};
 //! # use leasehold_engine::state_machine::StateMachine;
 //! # use spec::Slot;
 //! # let mut store = Store::default();
 //! # let mut propose = |change: Change| Ok::<_, String>(store.change(Slot(1), &change));
-//! # let read = |question: Question| Ok::<_, String>(Reply::decode(&Store::default().query(&question.encode())).unwrap());
+//! # let read = |query: Query| Ok::<_, String>(Reply::decode(&Store::default().query(&query.encode())).unwrap());
 //! let mut session = Session::new(1, Default::default());
 //! let (mut received, mut out) = (b"*1\r\n$4\r\nPING\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n".to_vec(), Vec::new());
 //!
@@ -23,7 +23,7 @@
 //! while let Some(request) = session.next(&mut out) {
 //!     let answer = match request {
 //!         Request::Update(change) => propose(change),
-//!         Request::Query(question) => read(question),
+//!         Request::Query(query) => read(query),
 //!     };
 //!     session.answer(answer, &mut out);
 //! }

@@ -18,7 +18,7 @@ pub(super) struct Auditing {
 }
 
 impl Auditing {
-    /// `need` is that of the checkpoint which waits, if one does.
+    /// `need` is that of the shared snapshot which waits, if one does.
     pub(super) fn poll(
         &mut self,
         server: &mut dyn Groups,

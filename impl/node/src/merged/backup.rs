@@ -11,17 +11,17 @@ use super::entry::{Entry, Position, encode};
 use super::executor::Executor;
 use super::group_machine::{GroupMachine, Shared, lock};
 use super::roles::Inbox;
-use super::stream::{Checkpoint, Stream};
+use super::stream::{SharedSnapshot, Stream};
 
 /// Each group's state in a new cluster whose machine begins with `snapshot`, taken after `applied` updates.
 #[must_use]
 pub fn initial_states(groups: u16, applied: u64, snapshot: &[u8]) -> Vec<Vec<u8>> {
-    // A new executor is at offset 0. It finds that trimmed, and so restores the checkpoint.
+    // A new executor is at offset 0. It finds that trimmed, and so restores the shared snapshot.
     let position = Position { applied, turns: vec![0; groups.into()], offsets: vec![1; groups.into()] };
-    let checkpoint = [&Checkpoint::head(&Audit::settled_at(Slot(applied), 0)), snapshot].concat();
+    let shared_snapshot = [&SharedSnapshot::head(&Audit::settled_at(Slot(applied), 0)), snapshot].concat();
     let state = |group| {
         let mut state = Vec::new();
-        let stream = Stream::beginning_at(1, (group == 0).then(|| (position.clone(), &*checkpoint)));
+        let stream = Stream::beginning_at(1, (group == 0).then(|| (position.clone(), &*shared_snapshot)));
         stream.write(&mut state).expect("memory takes every write");
         state
     };
@@ -61,7 +61,7 @@ pub(crate) fn salvage<M: StateMachine, E: From<NotASnapshot>>(
     }
     executor.follow_up(&mut |job| job())?;
     if executor.next_turn().round < turns {
-        return Err(NotASnapshot("no checkpoint that is left fits the groups' updates".into()).into());
+        return Err(NotASnapshot("no shared snapshot that is left fits the groups' updates".into()).into());
     }
     Ok((machine, executor.applied()))
 }

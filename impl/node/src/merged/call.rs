@@ -15,7 +15,7 @@ use spec::{LocalTime, ServerId, Slot};
 
 use super::entry::{Position, Reply};
 use super::reads::Read;
-use super::stream::Checkpoint;
+use super::stream::SharedSnapshot;
 
 /// What a machine's loader has made, or what is left of it.
 pub(super) type State = Box<dyn Any + Send>;
@@ -37,7 +37,7 @@ pub(super) enum Call {
     /// With the slot of the last update.
     Own(OwnRead, Slot),
     Snapshot,
-    Restore(Checkpoint),
+    Restore(SharedSnapshot),
     Install(Position, State),
     PassTime(ServerId),
 }
@@ -106,7 +106,7 @@ impl Call {
             }
             Self::Own(OwnRead::Fresh(_), _) => unreachable!("the executor answers it"),
             Self::Snapshot => Outcome::Frozen(frozen_state(machine)),
-            Self::Restore(checkpoint) => restore(machine, checkpoint)?,
+            Self::Restore(shared_snapshot) => restore(machine, shared_snapshot)?,
             Self::Install(position, mut state) => {
                 machine.install(&mut *state)?;
                 Outcome::Restored(position, Some(state))
@@ -126,13 +126,16 @@ fn query(machine: &impl StateMachine, query: &[u8]) -> Option<Vec<u8>> {
     catch_unwind(AssertUnwindSafe(|| machine.query(query))).ok()
 }
 
-fn restore(machine: &mut impl StateMachine, mut checkpoint: Checkpoint) -> Result<Outcome, NotASnapshot> {
-    let position = checkpoint.position().clone();
+fn restore(
+    machine: &mut impl StateMachine,
+    mut shared_snapshot: SharedSnapshot,
+) -> Result<Outcome, NotASnapshot> {
+    let position = shared_snapshot.position().clone();
     if let Some(loader) = machine.loader() {
-        return Ok(Outcome::Load(position, Box::new(|| loader(&mut BufReader::new(checkpoint)))));
+        return Ok(Outcome::Load(position, Box::new(|| loader(&mut BufReader::new(shared_snapshot)))));
     }
     let mut snapshot = Vec::new();
-    checkpoint.read_to_end(&mut snapshot).map_err(|error| NotASnapshot(error.to_string()))?;
+    shared_snapshot.read_to_end(&mut snapshot).map_err(|error| NotASnapshot(error.to_string()))?;
     machine.restore(&snapshot)?;
     Ok(Outcome::Restored(position, None))
 }

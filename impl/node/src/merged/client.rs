@@ -17,7 +17,7 @@ use leasehold_store::pending::{Pending, wait};
 use spec::Slot;
 use tokio::sync::{mpsc, oneshot};
 
-use super::entry::{Execution, Question, Reply, Turn, decode, encode};
+use super::entry::{Execution, Query, Reply, Turn, decode, encode};
 use super::error::{BYTES_MAX, MergedError};
 use super::executors::Executors;
 use super::queue::Queue;
@@ -91,12 +91,12 @@ impl Client {
     pub fn read(&self, query: impl AsRef<[u8]>) -> Pending<Vec<u8>> {
         let (cluster, query) = (self.cluster.clone(), checked(query.as_ref()));
         Pending::begin(async move {
-            let question = Question::ReadOnce {
+            let asked = Query::ReadOnce {
                 query: query?,
                 nonce: cluster.client.nonce(),
                 round: cluster.turns().await?.0,
             };
-            match cluster.executors.ask(GROUP, question).await.map_err(MergedError::NoAnswer)? {
+            match cluster.executors.ask(GROUP, asked).await.map_err(MergedError::NoAnswer)? {
                 Reply::Value(value) => Ok(value.0.to_vec()),
                 Reply::TooLong(bytes) => Err(Failure::TooLong { bytes }.error(false)),
                 Reply::Panicked => Err(Failure::Panicked.error(false)),
@@ -107,8 +107,7 @@ impl Client {
 
     /// How far a server's executor is; none if it only orders. If that server is silent another answers, so this also says which did.
     pub fn execution(&self, server: Address) -> Pending<(SocketAddr, Option<Execution>)> {
-        let asked =
-            self.cluster.client.in_group(GROUP).read_stale(encode(&Question::Execution), Some(server));
+        let asked = self.cluster.client.in_group(GROUP).read_stale(encode(&Query::Execution), Some(server));
         Pending::begin(async {
             let answer = asked.await.map_err(of_group(GROUP))?;
             match decode(&answer.value) {
@@ -154,7 +153,7 @@ impl Cluster {
 
     /// The first group's turns, and the number of groups.
     async fn turns(&self) -> Result<(u64, u16), Error> {
-        let reply = self.client.in_group(GROUP).read(encode(&Question::Turns)).await;
+        let reply = self.client.in_group(GROUP).read(encode(&Query::Turns)).await;
         match decode(&reply.map_err(of_group(GROUP))?) {
             Some(Reply::Turns { turns, groups: groups @ 1.. }) => Ok((turns, groups)),
             _ => Err(MergedError::NotMerged.into()),
@@ -174,9 +173,9 @@ impl Cluster {
     async fn fetch_results(&self, turn: Turn, callers: &mut VecDeque<Done>) -> Result<(), Error> {
         let all = callers.len();
         while !callers.is_empty() {
-            let question = Question::Results { turn, skip: all - callers.len() };
+            let query = Query::Results { turn, skip: all - callers.len() };
             let mut tell = |ended| drop(callers.pop_front().map(|done| done.send(ended)));
-            match self.executors.ask(turn.group, question).await.map_err(MergedError::ResultLate)? {
+            match self.executors.ask(turn.group, query).await.map_err(MergedError::ResultLate)? {
                 Reply::Results(first, results) => {
                     (first.0..)
                         .zip(results)

@@ -13,7 +13,7 @@ impl<M: StateMachine> Layer<M> {
     /// Does all that [`Self::tend`] does but call the machine, and answers the clients that wait. Call this before each step.
     ///
     /// # Errors
-    /// If the machine has rejected a checkpoint, or its results differ from the other executors'.
+    /// If the machine has rejected a shared snapshot, or its results differ from the other executors'.
     pub fn poll(
         &mut self,
         server: &mut Server<impl Environment, impl StateMachine>,

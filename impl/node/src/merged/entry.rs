@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use spec::internal::audit;
 use spec::{ServerId, Slot};
 
-/// Begins every entry, question, reply and snapshot. Its last byte is the format's version.
+/// Begins every entry, query, reply and snapshot. Its last byte is the format's version.
 const MAGIC: &[u8] = b"\xFFLM\x01";
 
 /// An update of a group.
@@ -23,19 +23,19 @@ pub(super) enum Entry {
         turns: u64,
         /// The sender has executed the group's stream up to this offset.
         executed: u64,
-        /// A checkpoint covers the stream up to this offset.
+        /// A shared snapshot covers the stream up to this offset.
         covered: u64,
     },
     /// Makes an executor the primary, or renews its claim, if the group has accepted exactly `claims` claims so far.
     Claim { server: ServerId, claims: u64 },
-    /// A part of a checkpoint, from the primary.
+    /// A part of a shared snapshot, from the primary.
     Part { upload: UploadId, offset: u64, bytes: Payload, is_last: bool },
     /// Changes no group's state, and has the result of bytes that are no entry: release 0.1.3 takes it for that.
     Note(Note),
     /// A note, from 0.1.7. Changes no group's state, and has the result of bytes that are no entry.
     InheritedNote(Note, u64),
-    /// An executor lacks a state, and no checkpoint will do. Changes no group's state, and has the result of bytes that are no entry.
-    CheckpointWanted,
+    /// An executor lacks a state, and no shared snapshot will do. Changes no group's state, and has the result of bytes that are no entry.
+    SnapshotWanted,
     /// An entry of the executors' audit, in the first group and after its switch. It takes the group's next turn.
     Audit(audit::Entry),
 }
@@ -59,7 +59,7 @@ pub(super) struct Version {
     pub(super) since: u64,
 }
 
-/// Keeps the parts of different checkpoints apart.
+/// Keeps the parts of different shared snapshots apart.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct UploadId {
     pub(super) server: ServerId,
@@ -105,7 +105,7 @@ impl Turn {
 
 /// A query of a group. All but the first are answered by the executor of the server that is asked.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(super) enum Question {
+pub(super) enum Query {
     Turns,
     /// A batch's results, without the first `skip`.
     Results {
@@ -126,7 +126,7 @@ pub(super) enum Question {
     },
 }
 
-/// The result of an entry, or the answer to a question.
+/// The result of an entry, or the answer to a query.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) enum Reply {
     Ordered(Turn),
@@ -163,7 +163,7 @@ pub struct Execution {
     pub next_group: u16,
     /// The size of the updates that are chosen and wait for their turn.
     pub backlog_bytes: u64,
-    /// The size of the updates that it keeps until a checkpoint covers them, the backlog included.
+    /// The size of the updates that it keeps until a shared snapshot covers them, the backlog included.
     pub retained_bytes: u64,
     /// How long chosen updates have waited for their turn since its start: the mean, weighted by size.
     pub mean_wait: Duration,

@@ -21,7 +21,7 @@ use super::call::{Call, Outcome, OwnRead, State};
 use super::entry::{Entry, Execution, Position, Reply, Turn};
 use super::reads::{Read, Reads};
 use super::results::Results;
-use super::stream::{Checkpoint, Stream};
+use super::stream::{SharedSnapshot, Stream};
 
 /// The mean wait follows by Little's law from the backlog's integral over time, and the bytes that have left it.
 #[derive(Default)]
@@ -31,7 +31,7 @@ struct Waits {
     executed: u128,
 }
 
-/// The state for a checkpoint.
+/// The state for a shared snapshot.
 pub(super) type Snapshot = (Position, Audit, Frozen);
 
 pub(super) struct Executor {
@@ -53,7 +53,7 @@ pub(super) struct Executor {
     next: Option<Call>,
     pub(super) audit: Audit,
     pub(super) outvoted: Option<Outvoted>,
-    /// The machine's version, and the audit in the checkpoint that is being restored.
+    /// The machine's version, and the audit in the shared snapshot that is being restored.
     version: u32,
     restored_audit: Option<Audit>,
     /// The backups that wait for the verdict on their last update, oldest first.
@@ -123,7 +123,7 @@ impl Executor {
     /// Starts the work that the calls have left for other threads.
     ///
     /// # Errors
-    /// If the machine has rejected a checkpoint.
+    /// If the machine has rejected a shared snapshot.
     pub(super) fn follow_up(&mut self, spawn: Spawn<'_>) -> Result<(), NotASnapshot> {
         self.jobs.drain(..).for_each(spawn);
         self.failure.clone().map_or(Ok(()), Err)
@@ -158,7 +158,7 @@ impl Executor {
             if self.end_round.is_some_and(|round| self.next_turn().round >= round) {
                 self.end_round = None;
                 self.applier.on_log_end(Slot(self.applied));
-                // The operator's word ends here. If an executor needs a checkpoint after that, a waiver can confirm one.
+                // The operator's word ends here. If an executor needs a shared snapshot after that, a waiver can confirm one.
                 self.applier.on_frozen(Slot(self.applied));
             }
             if let Some(call) = self.call_between_updates(streams) {
@@ -176,11 +176,11 @@ impl Executor {
             if self.loading.is_some() {
                 return self.install();
             }
-            let Some(checkpoint) = self.needed_checkpoint(streams) else {
+            let Some(shared_snapshot) = self.needed_snapshot(streams) else {
                 self.enter_next(streams)?;
                 continue;
             };
-            let (position, state) = (checkpoint.position(), self.open(checkpoint));
+            let (position, state) = (shared_snapshot.position(), self.open(shared_snapshot));
             self.applier.on_trimmed(&self.audit, Slot(position.applied));
             if self.plan_restore(position) == RestorePlan::All {
                 return self.applier.admits(Slot(position.applied)).then_some(Call::Restore(state));
@@ -190,10 +190,10 @@ impl Executor {
         None
     }
 
-    /// Keeps a checkpoint's audit, and returns the reader of its state.
-    fn open(&mut self, checkpoint: &Checkpoint) -> Checkpoint {
+    /// Keeps a shared snapshot's audit, and returns the reader of its state.
+    fn open(&mut self, shared_snapshot: &SharedSnapshot) -> SharedSnapshot {
         let state;
-        (self.restored_audit, state) = checkpoint.open();
+        (self.restored_audit, state) = shared_snapshot.open();
         state
     }
 
@@ -255,7 +255,7 @@ impl Executor {
         Some(())
     }
 
-    /// Whether this executor's state after an update may become a checkpoint or a backup. A verdict that outvotes it confirms nothing.
+    /// Whether this executor's state after an update may become a shared snapshot or a backup. A verdict that outvotes it confirms nothing.
     pub(super) fn confirms(&self, slot: Slot) -> bool {
         !self.applier.lacks_state() && (!self.is_audited || self.audit.confirms(slot))
     }
@@ -268,24 +268,24 @@ impl Executor {
         }
     }
 
-    /// The checkpoint, if the machine lacks a state, or entries that it needs are trimmed: after a start, or because it has lagged.
-    fn needed_checkpoint<'a>(&self, streams: &'a [Stream]) -> Option<&'a Checkpoint> {
-        // If the checkpoint is too old as well, this server has yet to learn of the next.
+    /// The shared snapshot, if the machine lacks a state, or entries that it needs are trimmed: after a start, or because it has lagged.
+    fn needed_snapshot<'a>(&self, streams: &'a [Stream]) -> Option<&'a SharedSnapshot> {
+        // If the shared snapshot is too old as well, this server has yet to learn of the next.
         let helps = |at: &Position| is_retained(streams, &at.offsets) && at.turns.len() == streams.len();
-        streams[0].checkpoint.as_ref().filter(|snapshot| {
+        streams[0].shared_snapshot.as_ref().filter(|snapshot| {
             let is_wanted =
                 self.applier.lacks_state() && self.plan_restore(snapshot.position()) == RestorePlan::All;
             (is_wanted || !is_retained(streams, &self.offsets)) && helps(snapshot.position())
         })
     }
 
-    /// Whether the latest checkpoint may replace the machine's state.
+    /// Whether the latest shared snapshot may replace the machine's state.
     pub(super) fn can_restore(&self, first: &Stream) -> bool {
-        first.checkpoint.as_ref().is_some_and(|it| self.plan_restore(it.position()) == RestorePlan::All)
+        first.shared_snapshot.as_ref().is_some_and(|it| self.plan_restore(it.position()) == RestorePlan::All)
     }
 
-    fn plan_restore(&self, checkpoint: &Position) -> RestorePlan {
-        self.applier.plan_restore(Slot(checkpoint.applied), Slot(checkpoint.applied))
+    fn plan_restore(&self, shared_snapshot: &Position) -> RestorePlan {
+        self.applier.plan_restore(Slot(shared_snapshot.applied), Slot(shared_snapshot.applied))
     }
 
     fn install(&mut self) -> Option<Call> {
@@ -351,7 +351,7 @@ impl Executor {
 
     fn go_to(&mut self, Position { applied, turns, offsets }: Position) {
         (self.applied, self.turns, self.offsets) = (applied, Turns::after(turns), offsets);
-        // A checkpoint from before the switch has no audit, and so no hash of its updates.
+        // A shared snapshot from before the switch has no audit, and so no hash of its updates.
         let unhashed = || {
             let mut audit = Audit::settled_at(Slot::NONE, self.version);
             audit.on_update(Slot(applied), (applied == 0).then_some(0));

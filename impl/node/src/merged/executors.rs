@@ -13,9 +13,9 @@ use leasehold_engine::wire::failure::AnswerTooLong;
 use leasehold_store::client::{Client, Stale};
 use leasehold_store::pending::Pending;
 
-use super::entry::{Question, Reply, decode, encode};
+use super::entry::{Query, Reply, decode, encode};
 
-/// A server that holds no questions is asked at intervals of half the time waited, within these limits.
+/// A server that holds no queries is asked at intervals of half the time waited, within these limits.
 const PAUSE_MIN: Duration = Duration::from_micros(200);
 const PAUSE_MAX: Duration = Duration::from_millis(50);
 /// So long after the first answer it asks the servers in turn, since the first may be the one that lags.
@@ -50,12 +50,12 @@ impl Executors {
     ///
     /// # Errors
     /// After the timeout: the group that an executor waits for.
-    pub(super) async fn ask(&self, group: u16, question: Question) -> Result<Reply, Option<u16>> {
+    pub(super) async fn ask(&self, group: u16, query: Query) -> Result<Reply, Option<u16>> {
         let mut client = self.client.in_group(group);
-        let (mut target, mut rival) = self.choose(group, &question);
+        let (mut target, mut rival) = self.choose(group, &query);
         let (mut begun, mut waited, mut awaited, mut forgotten) = (None, Duration::ZERO, None, 0);
         loop {
-            let (asked, server, reply) = match race(&client, &encode(&question), target, rival.take()).await {
+            let (asked, server, reply) = match race(&client, &encode(&query), target, rival.take()).await {
                 Ok(answer) => answer,
                 Err(error) => {
                     let Some(&AnswerTooLong(bytes)) = error.downcast_ref() else {
@@ -90,10 +90,10 @@ impl Executors {
     }
 
     /// Whom to ask first, and whom beside it.
-    fn choose(&self, group: u16, question: &Question) -> (Target, Option<Target>) {
+    fn choose(&self, group: u16, query: &Query) -> (Target, Option<Target>) {
         let mut choices = self.choices();
         let (target, batches) = choices.entry(group).or_default();
-        if !matches!(question, Question::Results { skip: 0, .. }) {
+        if !matches!(query, Query::Results { skip: 0, .. }) {
             return (*target, None);
         }
         *batches += 1;
@@ -113,14 +113,14 @@ impl Executors {
 /// The reply of `whom`, unless the rival has the results first.
 async fn race(
     client: &Client,
-    question: &[u8],
+    query: &[u8],
     target: Target,
     rival: Option<Target>,
 ) -> Result<(Target, SocketAddr, Option<Reply>), Error> {
     let send = |target| match target {
-        Target::Leader => (target, client.read_stale(question, None)),
-        Target::Server(server) => (target, client.read_stale_aside(question, Some(server))),
-        Target::Next => (target, client.read_stale_aside(question, None)),
+        Target::Leader => (target, client.read_stale(query, None)),
+        Target::Server(server) => (target, client.read_stale_aside(query, Some(server))),
+        Target::Next => (target, client.read_stale_aside(query, None)),
     };
     let (mut first, mut second) = (send(target), rival.map(send));
     poll_fn(|context| {

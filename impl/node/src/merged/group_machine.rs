@@ -9,7 +9,7 @@ use leasehold_engine::state_machine::{Extension, Frozen, Loader, NotASnapshot, S
 use leasehold_engine::wire::client_message::{GROUP, USE_MERGED_CLIENT};
 use spec::{LocalTime, Slot};
 
-use super::entry::{Entry, Question, Reply, decode, encode};
+use super::entry::{Entry, Query, Reply, decode, encode};
 use super::executor::Executor;
 use super::roles::Inbox;
 use super::stream::Stream;
@@ -23,21 +23,21 @@ pub(super) struct Shared {
 }
 
 impl Shared {
-    /// Never waits: after `Awaits` the question is to be asked again.
-    pub(super) fn answer(&mut self, group: u16, question: &Question) -> Reply {
+    /// Never waits: after `Awaits` the query is to be asked again.
+    pub(super) fn answer(&mut self, group: u16, query: &Query) -> Reply {
         let Self { streams, executor, .. } = self;
-        match (question, executor) {
-            (Question::Turns, _) => {
+        match (query, executor) {
+            (Query::Turns, _) => {
                 let groups = u16::try_from(streams.len()).unwrap_or(u16::MAX);
                 Reply::Turns { turns: streams[usize::from(group)].turns, groups }
             }
             (_, None) => Reply::NoExecutor,
-            (Question::Results { turn, skip }, Some(executor)) => executor.results(*turn, *skip, true),
-            (Question::Read { round, query }, Some(executor)) => executor.read(*round, query, None),
-            (Question::ReadOnce { round, query, nonce }, Some(executor)) => {
+            (Query::Results { turn, skip }, Some(executor)) => executor.results(*turn, *skip, true),
+            (Query::Read { round, query }, Some(executor)) => executor.read(*round, query, None),
+            (Query::ReadOnce { round, query, nonce }, Some(executor)) => {
                 executor.read(*round, query, Some(*nonce))
             }
-            (Question::Execution, Some(executor)) => Reply::Execution(executor.execution(streams)),
+            (Query::Execution, Some(executor)) => Reply::Execution(executor.execution(streams)),
         }
     }
 }
@@ -74,7 +74,7 @@ impl<M: StateMachine> StateMachine for GroupMachine<M> {
         let Shared { streams, inbox, .. } = &mut *lock(&self.shared);
         let reply = decode(update).and_then(|entry| {
             if self.group == GROUP {
-                inbox.push(&entry, streams[0].checkpointed());
+                inbox.push(&entry, streams[0].covered_bytes());
             }
             streams[usize::from(self.group)].apply(self.group, entry, update)
         });
@@ -82,7 +82,7 @@ impl<M: StateMachine> StateMachine for GroupMachine<M> {
     }
 
     fn query(&self, query: &[u8]) -> Vec<u8> {
-        let reply = decode(query).map(|question| lock(&self.shared).answer(self.group, &question));
+        let reply = decode(query).map(|query| lock(&self.shared).answer(self.group, &query));
         reply.map_or_else(|| USE_MERGED_CLIENT.into(), |reply| encode(&reply))
     }
 

@@ -1,4 +1,4 @@
-//! Holds clients' questions until the executor can answer them, so that nobody polls.
+//! Holds clients' queries until the executor can answer them, so that nobody polls.
 
 use std::collections::BTreeMap;
 
@@ -11,14 +11,14 @@ use leasehold_engine::wire::client_message::{GROUP, RequestKind};
 use leasehold_store::kv;
 use spec::{LocalTime, Span};
 
-use super::entry::{Question, Reply, decode, is_ours};
+use super::entry::{Query, Reply, decode, is_ours};
 use super::group_machine::Shared;
 
 /// After this long a client hears what execution waits for. A little later it would take this server for dead.
 const HOLD_FOR: Span = millis(100);
 const HELD_BYTES_MAX: usize = 16 << 20;
-/// About what a question takes beside its bytes.
-const QUESTION_BYTES: usize = 512;
+/// About what a query takes beside its bytes.
+const QUERY_BYTES: usize = 512;
 
 /// Refuses the requests of a client that does not know of the layer, and diverts those that may have to wait.
 pub(super) fn gate(ask: &RequestKind) -> Admission {
@@ -31,9 +31,7 @@ pub(super) fn gate(ask: &RequestKind) -> Admission {
             Admission::Refuse
         }
         RequestKind::ReadHere(query) if !is_ours(&query.0) => Admission::Refuse,
-        RequestKind::ReadStale(query)
-            if decode(&query.0).is_some_and(|it: Question| it != Question::Turns) =>
-        {
+        RequestKind::ReadStale(query) if decode(&query.0).is_some_and(|it: Query| it != Query::Turns) => {
             Admission::Divert
         }
         _ => Admission::Pass,
@@ -44,13 +42,13 @@ pub(super) fn gate(ask: &RequestKind) -> Admission {
 fn is_probe(query: &[u8]) -> bool {
     query.is_empty()
         || query == INDEX_QUERY
-        || [kv::Question::Directory, kv::Question::Unfinished].iter().any(|it| it.encode() == query)
+        || [kv::Query::Directory, kv::Query::Unfinished].iter().any(|it| it.encode() == query)
 }
 
 #[derive(Default)]
 pub(super) struct Held {
     /// Each with its size and the end of its time.
-    questions: BTreeMap<Asker, (Question, usize, LocalTime)>,
+    queries: BTreeMap<Asker, (Query, usize, LocalTime)>,
     bytes: usize,
     due: Option<LocalTime>,
     /// The executor's [changes](super::executor::Executor::changes) when all were last asked.
@@ -62,7 +60,7 @@ impl Held {
         self.due
     }
 
-    /// Takes new questions, and returns the replies that are ready or due.
+    /// Takes new queries, and returns the replies that are ready or due.
     pub(super) fn poll(
         &mut self,
         new: Vec<(Asker, Payload)>,
@@ -71,15 +69,15 @@ impl Held {
     ) -> Vec<(Asker, Reply)> {
         let mut replies = Vec::new();
         for (asker, query) in new {
-            let Some(question) = decode(&query.0).filter(|_| !self.questions.contains_key(&asker)) else {
+            let Some(asked) = decode(&query.0).filter(|_| !self.queries.contains_key(&asker)) else {
                 continue;
             };
-            match shared.answer(GROUP, &question) {
+            match shared.answer(GROUP, &asked) {
                 Reply::Awaits(_) if self.bytes < HELD_BYTES_MAX => {
-                    let bytes = QUESTION_BYTES + query.0.len();
+                    let bytes = QUERY_BYTES + query.0.len();
                     self.bytes += bytes;
                     self.due.get_or_insert(now + HOLD_FOR);
-                    self.questions.insert(asker, (question, bytes, now + HOLD_FOR));
+                    self.queries.insert(asker, (asked, bytes, now + HOLD_FOR));
                 }
                 reply => replies.push((asker, reply)),
             }
@@ -88,7 +86,7 @@ impl Held {
         if std::mem::replace(&mut self.seen, executor.changes()) != self.seen
             || self.due.is_some_and(|at| at <= now)
         {
-            self.questions.retain(|&asker, (question, bytes, until)| match shared.answer(GROUP, question) {
+            self.queries.retain(|&asker, (asked, bytes, until)| match shared.answer(GROUP, asked) {
                 Reply::Awaits(_) if now < *until => true,
                 reply => {
                     self.bytes -= *bytes;
@@ -96,7 +94,7 @@ impl Held {
                     false
                 }
             });
-            self.due = self.questions.values().map(|&(.., until)| until).min();
+            self.due = self.queries.values().map(|&(.., until)| until).min();
         }
         replies
     }

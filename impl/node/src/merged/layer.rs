@@ -17,7 +17,6 @@ use spec::{LocalTime, ServerId, ServerSet, Slot, Span};
 use super::alarms::Watch;
 use super::auditing::Auditing;
 use super::background::Spawn;
-use super::checkpoints::Checkpoints;
 use super::entry::{Execution, Reply, Version};
 use super::executor::Executor;
 use super::group_machine::{GroupMachine, Shared, lock};
@@ -28,6 +27,7 @@ use super::primary::{Election, Timekeeper, Watchdog};
 use super::progress::Progress;
 use super::request::Groups;
 use super::roles::{Inbox, Roles};
+use super::snapshot_writer::SnapshotWriter;
 use super::start::Start;
 use super::stream::Stream;
 
@@ -53,7 +53,7 @@ pub struct Layer<M> {
     start: Option<Start>,
     election: Election,
     watchdog: Watchdog,
-    checkpoints: Checkpoints,
+    snapshot_writer: SnapshotWriter,
     time: Timekeeper,
     watch: Watch,
     tick_at: LocalTime,
@@ -96,7 +96,7 @@ impl<M: StateMachine> Layer<M> {
             start: None,
             election: Election::new(me),
             watchdog: Watchdog::default(),
-            checkpoints: Checkpoints::new(policy),
+            snapshot_writer: SnapshotWriter::new(policy),
             time: Timekeeper::default(),
             watch: Watch::default(),
             tick_at: LocalTime(i64::MIN),
@@ -151,7 +151,7 @@ impl<M: StateMachine> Layer<M> {
         Some(executor.as_ref()?.execution(streams))
     }
 
-    /// Whether an executor has lost its state, and waits for a checkpoint.
+    /// Whether an executor has lost its state, and waits for a shared snapshot.
     pub fn lacks_state(&self) -> bool {
         lock(&self.shared).executor.as_ref().is_some_and(|it| it.applier.lacks_state())
     }
@@ -164,7 +164,7 @@ impl<M: StateMachine> Layer<M> {
     /// Executes what the last step has learnt, and makes requests for the next. Returns whether there is more to execute at once.
     ///
     /// # Errors
-    /// If the state machine rejects a checkpoint, or its results differ from the other executors'.
+    /// If the state machine rejects a shared snapshot, or its results differ from the other executors'.
     pub fn tend(&mut self, server: &mut dyn Groups, spawn: Spawn<'_>) -> Result<bool, NotASnapshot> {
         let pause_at = server.now() + SLICE;
         loop {
@@ -219,7 +219,8 @@ impl<M: StateMachine> Layer<M> {
         let Shared { streams, inbox, executor } = &mut *lock(&shared);
         if let (None, Some(executor), Some(machine)) = (&self.start, executor.as_mut(), &self.machine) {
             executor.applier = start_applier(server.directory(), machine);
-            let needs_peer = executor.applier.wanted_snapshot().is_some() && streams[0].checkpoint.is_none();
+            let needs_peer =
+                executor.applier.wanted_snapshot().is_some() && streams[0].shared_snapshot.is_none();
             self.alarms.extend(needs_peer.then(|| LACKS_STATE.into()));
         }
         if now >= self.tick_at {
@@ -228,16 +229,16 @@ impl<M: StateMachine> Layer<M> {
         }
         let Some(executor) = executor else { return Ok(()) };
         executor.is_audited = server.is_switched();
-        let checkpoint = Slot(streams[0].checkpoint.as_ref().map_or(0, |it| it.position().applied));
-        if executor.applier.has_passed(checkpoint) && executor.confirms(checkpoint) {
-            executor.applier.on_confirmed(checkpoint);
+        let shared_snapshot = Slot(streams[0].shared_snapshot.as_ref().map_or(0, |it| it.position().applied));
+        if executor.applier.has_passed(shared_snapshot) && executor.confirms(shared_snapshot) {
+            executor.applier.on_confirmed(shared_snapshot);
         }
         executor.publish_trust();
         server.store_trust(executor.applier.trust())?;
         executor.outvoted.map_or(Ok(()), |outvoted| Err(Diverged { group: GROUP, outvoted }))?;
         check_applier(&executor.applier)?;
         self.start.get_or_insert_default().poll(server, &streams[0], executor, now);
-        self.checkpoints.is_wanted = inbox.wants_checkpoint_after == Some(streams[0].checkpointed());
+        self.snapshot_writer.is_wanted = inbox.wants_snapshot_after == Some(streams[0].covered_bytes());
         executor.follow_up(spawn)?;
         self.alarms.extend(self.watch.of_machine(executor, now));
         let doubt = Doubt::of(&executor.applier);
@@ -252,7 +253,7 @@ impl<M: StateMachine> Layer<M> {
         self.act_as_primary(server, &streams[0], executor, spawn, now);
         self.local.poll(server, executor, self.is_member, now);
         self.has_work = is_here && executor.prepare_call(streams) || executor.outvoted.is_some();
-        let audited = (self.roles.executors, self.checkpoints.need(executor));
+        let audited = (self.roles.executors, self.snapshot_writer.need(executor));
         self.auditing.poll(server, executor, audited, &mut self.alarms);
         self.progress.report(server, streams, executor);
         executor.note_backlog(streams, now);
@@ -296,24 +297,25 @@ impl<M: StateMachine> Layer<M> {
         now: LocalTime,
     ) {
         // A slow snapshot makes the primary lag. It goes on renewing, or its work would be for nothing.
-        let is_at_work = self.checkpoints.is_at_work(executor) && first.primary == Some(self.me);
+        let is_at_work = self.snapshot_writer.is_at_work(executor) && first.primary == Some(self.me);
         let is_stuck = self.watchdog.is_hung(executor, now) || executor.applier.is_unfit();
         if is_stuck && self.is_member && first.primary == Some(self.me) {
             self.watchdog.resign(server, first);
         }
         let is_fit = self.is_member && !is_stuck && (self.progress.keeps_up() || is_at_work);
         let claim = self.election.poll(server, first, is_fit, is_at_work || !self.has_primary, now);
-        if let Err(error) = self.checkpoints.advance(server, spawn) {
-            self.alarms
-                .push(format!("no checkpoint was taken, so the groups keep their updates and grow: {error}"));
+        if let Err(error) = self.snapshot_writer.advance(server, spawn) {
+            self.alarms.push(format!(
+                "no shared snapshot was taken, so the groups keep their updates and grow: {error}"
+            ));
         }
         if first.primary == Some(self.me) {
-            self.checkpoints.release(server, executor);
+            self.snapshot_writer.release(server, executor);
         } else {
-            self.checkpoints.abandon(spawn);
+            self.snapshot_writer.abandon(spawn);
         }
         if let Some(claim) = claim.filter(|_| self.progress.keeps_up()) {
-            self.checkpoints.begin_if_due((self.me, claim), executor, first);
+            self.snapshot_writer.begin_if_due((self.me, claim), executor, first);
         }
         self.time.poll(claim.map(|_| self.me), executor, &mut self.local, now);
     }

@@ -14,7 +14,7 @@ use leasehold_engine::wire::failure::Failure;
 use spec::{LocalTime, ServerId, Slot, Span};
 
 use super::call::OwnRead;
-use super::entry::{Question, Reply, Turn};
+use super::entry::{Query, Reply, Turn};
 use super::executor::Executor;
 use super::queue::Queue;
 use super::relay::Relay;
@@ -103,7 +103,7 @@ impl Local {
         self.fresh.push(Payload::default(), done, || Err(NodeError::Busy));
     }
 
-    /// When a relayed question is next due.
+    /// When a relayed query is next due.
     pub(super) fn due(&self) -> Option<LocalTime> {
         if !self.relays {
             return None;
@@ -141,13 +141,9 @@ impl Local {
             let (skip, waiting) = (batch.answered, batch.callers.len());
             let reply = match executor.results(turn, skip, false) {
                 Reply::Awaits(_) if !self.relays => None,
-                Reply::Awaits(_) => batch.relay.ask(
-                    server,
-                    self.groups,
-                    &Question::Results { turn, skip },
-                    self.is_member,
-                    now,
-                ),
+                Reply::Awaits(_) => {
+                    batch.relay.ask(server, self.groups, &Query::Results { turn, skip }, self.is_member, now)
+                }
                 reply => Some(reply),
             };
             match reply {
@@ -200,7 +196,7 @@ impl Local {
         self.begun_reads
             .extend(withdrawn.into_iter().chain(queries).chain(backups).chain(fresh).zip(nonces).map(begin));
         if !self.begun_reads.is_empty() {
-            self.asking = Request::ask(server, GROUP, &Question::Turns);
+            self.asking = Request::ask(server, GROUP, &Query::Turns);
         }
     }
 
@@ -227,9 +223,8 @@ impl Local {
                 OwnRead::Backup(_) | OwnRead::Fresh(_) if self.is_member => Some(Err(NodeError::Busy)),
                 OwnRead::Backup(_) | OwnRead::Fresh(_) => Some(Err(NodeError::Removed)),
                 OwnRead::Query(query, _) => {
-                    let question =
-                        Question::ReadOnce { round: self.round, query: query.clone(), nonce: *nonce };
-                    relay.ask(server, self.groups, &question, self.is_member, now).map(|reply| match reply {
+                    let asked = Query::ReadOnce { round: self.round, query: query.clone(), nonce: *nonce };
+                    relay.ask(server, self.groups, &asked, self.is_member, now).map(|reply| match reply {
                         Reply::Value(value) => Ok(value.0.to_vec()),
                         Reply::TooLong(bytes) => Err(NodeError::Read(Failure::TooLong { bytes })),
                         Reply::Panicked => Err(NodeError::Read(Failure::Panicked)),

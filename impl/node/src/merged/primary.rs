@@ -1,4 +1,4 @@
-//! The primary is the executor that does what only one should: it writes checkpoints into the first group's log, and passes the time
+//! The primary is the executor that does what only one should: it writes shared snapshots into the first group's log, and passes the time
 //! to its state machine. No leader can have that job, because a leader need not execute.
 //!
 //! It renews a claim in that log while updates come. Another executor takes over when the renewals stop, or in an idle cluster when its

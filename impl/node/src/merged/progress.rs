@@ -1,4 +1,4 @@
-//! What an executor tells each group: which turns to give up, how far it has executed, and what a checkpoint covers.
+//! What an executor tells each group: which turns to give up, how far it has executed, and what a shared snapshot covers.
 //!
 //! A turn is given up only when something waits behind it, or the cluster is idle. So a lone client that takes the groups in turn needs
 //! one round of consensus for each batch, as with one group.
@@ -55,7 +55,7 @@ impl Progress {
     pub(super) fn tick(&mut self, streams: &[Stream], executor: &Executor, fastest: u64) {
         self.keeps_up = executor.applied() >= std::mem::replace(&mut self.fastest, fastest)
             && self.groups.iter().zip(executor.offsets()).all(|(it, &offset)| offset >= it.fastest);
-        let covered = streams[0].checkpoint.as_ref().map_or(&[][..], |it| &it.position().offsets);
+        let covered = streams[0].shared_snapshot.as_ref().map_or(&[][..], |it| &it.position().offsets);
         for (group, (reporting, stream)) in self.groups.iter_mut().zip(streams).enumerate() {
             reporting.trim.on_tick(covered.get(group).copied().unwrap_or(0));
             reporting.fastest = stream.executed;

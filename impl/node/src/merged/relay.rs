@@ -4,19 +4,19 @@
 use leasehold_engine::support::clock::millis;
 use spec::{LocalTime, Span};
 
-use super::entry::{Question, Reply};
+use super::entry::{Query, Reply};
 use super::request::{Groups, Request};
 
-/// The pause between two questions doubles within these limits.
+/// The pause between two queries doubles within these limits.
 const PAUSE_MIN: Span = millis(1);
 const PAUSE_MAX: Span = millis(250);
-/// A question fails after every leader has said so often that it cannot help.
+/// A query fails after every leader has said so often that it cannot help.
 const REFUSALS_MAX: u16 = 8;
 
 /// The next leader is asked after so many answers to wait. By then the executor of a slow read has told its peers of that read.
 const WAITS_MAX: u8 = 8;
 
-/// One question.
+/// One query.
 #[derive(Default)]
 pub(super) struct Relay {
     request: Request,
@@ -39,7 +39,7 @@ impl Relay {
         &mut self,
         server: &mut dyn Groups,
         groups: u16,
-        question: &Question,
+        query: &Query,
         is_member: bool,
         now: LocalTime,
     ) -> Option<Reply> {
@@ -63,7 +63,7 @@ impl Relay {
             (self.pause, self.ask_at) = (Some(pause), Some(now + pause));
         }
         if self.request.is_idle() && self.ask_at <= Some(now) {
-            (self.request, self.ask_at) = (Request::ask(server, self.group, question), None);
+            (self.request, self.ask_at) = (Request::ask(server, self.group, query), None);
         }
         None
     }

@@ -13,7 +13,7 @@ use spec::{LocalTime, Role, ServerId, ServerSet, Slot};
 use tokio::sync::oneshot::error::TryRecvError;
 use tokio::sync::oneshot::{self, Receiver};
 
-use super::entry::{Question, Reply, decode, encode};
+use super::entry::{Query, Reply, decode, encode};
 
 /// All that the layer needs of a server. None of it calls a state machine.
 pub trait Groups {
@@ -115,9 +115,9 @@ impl Request {
         Self::Proposed(result)
     }
 
-    pub(super) fn ask(server: &mut dyn Groups, group: u16, question: &Question) -> Self {
+    pub(super) fn ask(server: &mut dyn Groups, group: u16, query: &Query) -> Self {
         let (done, answer) = oneshot::channel();
-        server.query(group, encode(question).into(), done);
+        server.query(group, encode(query).into(), done);
         Self::Asked(answer)
     }
 

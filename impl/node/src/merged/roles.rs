@@ -17,12 +17,12 @@ pub(super) struct Inbox {
     has_gap: bool,
     /// How many updates the fastest executor has said that it has applied.
     pub(super) furthest: u64,
-    /// If an executor has asked for a checkpoint: [how far the latest one was](super::stream::Stream::checkpointed) at that time.
-    pub(super) wants_checkpoint_after: Option<u64>,
+    /// If an executor has asked for a shared snapshot: [how far the latest one was](super::stream::Stream::covered_bytes) at that time.
+    pub(super) wants_snapshot_after: Option<u64>,
 }
 
 impl Inbox {
-    pub(super) fn push(&mut self, entry: &Entry, checkpointed: u64) {
+    pub(super) fn push(&mut self, entry: &Entry, covered_bytes: u64) {
         match *entry {
             Entry::Note(Note { server, version, greets, .. }) => {
                 match version {
@@ -34,7 +34,7 @@ impl Inbox {
                 }
             }
             Entry::Audit(entry) => self.furthest = self.furthest.max(entry.point.0),
-            Entry::CheckpointWanted => self.wants_checkpoint_after = Some(checkpointed),
+            Entry::SnapshotWanted => self.wants_snapshot_after = Some(covered_bytes),
             _ => {}
         }
     }

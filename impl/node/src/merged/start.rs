@@ -4,7 +4,7 @@ use leasehold_engine::support::clock::millis;
 use leasehold_engine::wire::client_message::GROUP;
 use spec::{LocalTime, Span};
 
-use super::entry::{Entry, Question, Reply, encode};
+use super::entry::{Entry, Query, Reply, encode};
 use super::executor::Executor;
 use super::request::{Groups, Request};
 use super::stream::Stream;
@@ -20,7 +20,7 @@ pub(super) struct Start {
 }
 
 impl Start {
-    /// Asks where the log ends, and then for a checkpoint if the machine needs one and none will do.
+    /// Asks where the log ends, and then for a shared snapshot if the machine needs one and none will do.
     pub(super) fn poll(
         &mut self,
         server: &mut dyn Groups,
@@ -37,10 +37,10 @@ impl Start {
         }
         let is_wanted = executor.applier.wanted_snapshot().is_some_and(|least| executor.applied() >= least.0);
         if !self.knows_end {
-            self.request = Request::ask(server, GROUP, &Question::Turns);
+            self.request = Request::ask(server, GROUP, &Query::Turns);
         } else if is_wanted && !executor.can_restore(first) && self.ask_at <= Some(now) {
             self.ask_at = Some(now + ASK_EVERY);
-            self.request = Request::propose(server, GROUP, encode(&Entry::CheckpointWanted));
+            self.request = Request::propose(server, GROUP, encode(&Entry::SnapshotWanted));
         }
     }
 }

@@ -1,5 +1,5 @@
-//! A group's replicated state: the turns that it has taken or given up since the latest checkpoint, as a stream of records. The first
-//! group also holds that checkpoint.
+//! A group's replicated state: the turns that it has taken or given up since the latest shared snapshot, as a stream of records. The first
+//! group also holds that shared snapshot.
 //!
 //! So an executor stores nothing of its own. Whatever it may need is in the groups' states, which the server already writes to snapshots,
 //! repairs and sends to those who lag.
@@ -20,7 +20,7 @@ pub(super) const BACKLOG_BYTES_MAX: u64 = 16 << 20;
 /// Records are kept in shared blocks of about this size, so that a long stream is cloned and trimmed quickly.
 const BLOCK_BYTES: usize = 256 << 10;
 pub(super) const PART_BYTES_MAX: usize = 256 << 10;
-/// Begins a checkpoint that has an audit.
+/// Begins a shared snapshot that has an audit.
 const AUDITED: &[u8; 24] = b"\xffleasehold state\x3a\xc5\x91\x0e\x7d\xe8\x52\xb4";
 const LENGTH_BYTES: usize = size_of::<u32>();
 /// More than a snapshot's head takes, with two positions of 64 groups.
@@ -28,7 +28,7 @@ const HEAD_BYTES_MAX: u64 = 4 << 10;
 
 /// The state machine's snapshot at one position, or its first parts.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Checkpoint {
+pub(super) struct SharedSnapshot {
     id: UploadId,
     pub(super) bytes: u64,
     #[serde(skip)]
@@ -37,8 +37,8 @@ pub(super) struct Checkpoint {
     read: usize,
 }
 
-impl Checkpoint {
-    /// What precedes the machine's snapshot in a checkpoint that is written after the switch.
+impl SharedSnapshot {
+    /// What precedes the machine's snapshot in a shared snapshot that is written after the switch.
     pub(super) fn head(audit: &Audit) -> Vec<u8> {
         let mut head = AUDITED.to_vec();
         write_record(&mut head, &encode(audit)).expect("memory takes every write");
@@ -49,7 +49,7 @@ impl Checkpoint {
         &self.id.position
     }
 
-    /// The audit of the checkpoint's writer, if there is one, and a reader of the machine's snapshot.
+    /// The audit of the shared snapshot's writer, if there is one, and a reader of the machine's snapshot.
     pub(super) fn open(&self) -> (Option<Audit>, Self) {
         let (mut rest, mut first) = (self.clone(), [0; AUDITED.len()]);
         let has_head = rest.read_exact(&mut first).is_ok() && first == *AUDITED;
@@ -61,7 +61,7 @@ impl Checkpoint {
 }
 
 /// Consumes the parts, so read from a clone.
-impl Read for Checkpoint {
+impl Read for SharedSnapshot {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
         let Some(Payload(part)) = self.parts.front() else { return Ok(0) };
         let count = (&part[self.read..]).read(into)?;
@@ -89,8 +89,8 @@ pub(super) struct Stream {
     /// Its turns at the last claim, or in a later snapshot. Only timers depend on it.
     #[serde(skip)]
     pub(super) turns_at_claim: u64,
-    pub(super) checkpoint: Option<Checkpoint>,
-    unfinished: Option<Checkpoint>,
+    pub(super) shared_snapshot: Option<SharedSnapshot>,
+    unfinished: Option<SharedSnapshot>,
     /// Each with its offset. A record is an entry, behind its length.
     #[serde(skip)]
     blocks: VecDeque<(u64, Arc<Vec<u8>>)>,
@@ -98,14 +98,14 @@ pub(super) struct Stream {
 
 impl Stream {
     /// A stream without entries that is trimmed up to `offset`.
-    pub(super) fn beginning_at(offset: u64, checkpoint: Option<(Position, &[u8])>) -> Self {
-        let checkpoint = checkpoint.map(|(position, snapshot)| Checkpoint {
+    pub(super) fn beginning_at(offset: u64, shared_snapshot: Option<(Position, &[u8])>) -> Self {
+        let shared_snapshot = shared_snapshot.map(|(position, snapshot)| SharedSnapshot {
             id: UploadId { server: ServerId(0), claim: 0, position },
             bytes: snapshot.len() as u64,
             parts: snapshot.chunks(PART_BYTES_MAX).map(Payload::from).collect(),
             read: 0,
         });
-        Self { first: offset, end: offset, executed: offset, checkpoint, ..Self::default() }
+        Self { first: offset, end: offset, executed: offset, shared_snapshot, ..Self::default() }
     }
 
     /// Applies an entry of `group`'s log; none for a note.
@@ -137,19 +137,21 @@ impl Stream {
                 self.add_part(&upload, offset, bytes, is_last)
             }
             Entry::Claim { .. } | Entry::Part { .. } => Reply::Refused,
-            Entry::Note(_) | Entry::InheritedNote(..) | Entry::CheckpointWanted => return None,
+            Entry::Note(_) | Entry::InheritedNote(..) | Entry::SnapshotWanted => return None,
         })
     }
 
-    /// How many bytes of all streams the latest checkpoint covers.
-    pub(super) fn checkpointed(&self) -> u64 {
-        self.checkpoint.as_ref().map_or(0, |it| it.position().bytes())
+    /// How many bytes of all streams the latest shared snapshot covers.
+    pub(super) fn covered_bytes(&self) -> u64 {
+        self.shared_snapshot.as_ref().map_or(0, |it| it.position().bytes())
     }
 
     fn add_part(&mut self, id: &UploadId, offset: u64, part: Payload, is_last: bool) -> Reply {
-        let is_newer = self.checkpoint.as_ref().is_none_or(|it| it.position().bytes() < id.position.bytes());
+        let is_newer =
+            self.shared_snapshot.as_ref().is_none_or(|it| it.position().bytes() < id.position.bytes());
         if offset == 0 && is_newer {
-            self.unfinished = Some(Checkpoint { id: id.clone(), bytes: 0, parts: VecDeque::new(), read: 0 });
+            self.unfinished =
+                Some(SharedSnapshot { id: id.clone(), bytes: 0, parts: VecDeque::new(), read: 0 });
         }
         let Some(unfinished) = self.unfinished.as_mut().filter(|it| it.id == *id && it.bytes == offset)
         else {
@@ -158,7 +160,7 @@ impl Stream {
         unfinished.bytes += part.0.len() as u64;
         unfinished.parts.extend(Some(part).filter(|part| !part.0.is_empty()));
         if is_last {
-            self.checkpoint = self.unfinished.take();
+            self.shared_snapshot = self.unfinished.take();
         }
         Reply::Accepted
     }
@@ -190,15 +192,15 @@ impl Stream {
     }
 
     pub(super) fn snapshot_bytes_max(&self) -> u64 {
-        let size = |snapshot: &Checkpoint| snapshot.bytes + (LENGTH_BYTES * snapshot.parts.len()) as u64;
-        let checkpoints: u64 = self.checkpoint.iter().chain(&self.unfinished).map(size).sum();
-        HEAD_BYTES_MAX + checkpoints + self.end - self.first
+        let size = |snapshot: &SharedSnapshot| snapshot.bytes + (LENGTH_BYTES * snapshot.parts.len()) as u64;
+        let shared_snapshots: u64 = self.shared_snapshot.iter().chain(&self.unfinished).map(size).sum();
+        HEAD_BYTES_MAX + shared_snapshots + self.end - self.first
     }
 
-    /// Writes a snapshot: the head, the checkpoints' parts and the retained entries, each as a record.
+    /// Writes the group's snapshot: the head, the shared snapshots' parts and the retained entries, each as a record.
     pub(super) fn write(&self, out: &mut dyn Write) -> io::Result<()> {
         write_record(out, &encode(self))?;
-        for part in self.checkpoint.iter().chain(&self.unfinished).flat_map(|it| &it.parts) {
+        for part in self.shared_snapshot.iter().chain(&self.unfinished).flat_map(|it| &it.parts) {
             write_record(out, &part.0)?;
         }
         self.blocks.iter().try_for_each(|(offset, block)| {
@@ -210,12 +212,12 @@ impl Stream {
     /// None if that is no stream's snapshot.
     pub(super) fn read(snapshot: &mut dyn BufRead) -> Option<Self> {
         let mut stream: Self = decode(&read_record(snapshot)?)?;
-        for checkpoint in stream.checkpoint.iter_mut().chain(&mut stream.unfinished) {
-            let mut lacking = checkpoint.bytes;
+        for shared_snapshot in stream.shared_snapshot.iter_mut().chain(&mut stream.unfinished) {
+            let mut lacking = shared_snapshot.bytes;
             while lacking > 0 {
                 let part = read_record(snapshot)?;
                 lacking = lacking.checked_sub(part.len() as u64)?;
-                checkpoint.parts.push_back(part.into());
+                shared_snapshot.parts.push_back(part.into());
             }
         }
         stream.turns_at_claim = stream.turns;

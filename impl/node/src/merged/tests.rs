@@ -51,7 +51,7 @@ fn a_full_backlog_refuses_batches_until_an_executor_reports() {
 }
 
 #[test]
-fn a_checkpoint_is_whole_from_one_primary_and_newer_than_the_last() {
+fn a_shared_snapshot_is_whole_from_one_primary_and_newer_than_the_last() {
     let claim = |server, claims| Entry::Claim { server: ServerId(server), claims };
     let mut stream = Stream::default();
     for (entry, is_accepted) in [
@@ -67,7 +67,7 @@ fn a_checkpoint_is_whole_from_one_primary_and_newer_than_the_last() {
     ] {
         assert_eq!(apply(&mut stream, &entry) == Reply::Accepted, is_accepted, "{entry:?}");
     }
-    assert_eq!(std::io::read_to_string(stream.checkpoint.unwrap()).unwrap(), "ss");
+    assert_eq!(std::io::read_to_string(stream.shared_snapshot.unwrap()).unwrap(), "ss");
 }
 
 #[test]

@@ -71,7 +71,7 @@ pub(super) async fn run(
                 let _ = client.in_group(group).transfer(heir).await;
             } else {
                 let change = goal.change(group, step, client.nonce());
-                take(progress, group, step, (change, &goal.groups[&group].epoch)).await?;
+                take(progress, group, step, change, &goal.groups[&group].epoch).await?;
             }
         }
     }
@@ -169,7 +169,8 @@ async fn take(
     progress: &mut Progress<'_, impl FnMut(Event)>,
     group: GroupId,
     step: Step,
-    (change, planned_for): (Change, &Epoch),
+    change: Change,
+    planned_for: &Epoch,
 ) -> Result<(), Cause> {
     let client = progress.client.in_group(group);
     // This leads the session to the leader. After a redirect, a refusal would not prove that no copy was accepted.

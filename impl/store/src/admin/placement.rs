@@ -14,7 +14,7 @@ use super::survey::{self, Directory, LOOK_EVERY, Liveness, since};
 use super::{Options, Plan, balance};
 use crate::client::{Client, ClientError, unexpected};
 use crate::kv::router::Groups;
-use crate::kv::{Change, GROUPS_MAX, Question, Reply};
+use crate::kv::{Change, GROUPS_MAX, Query, Reply};
 
 /// The plan for a new group, and the update that founds it unless another takes its number first.
 pub(super) async fn plan_add(
@@ -276,7 +276,7 @@ pub(super) async fn remove(
 /// the last partition left, so these reads see it.
 async fn check_nothing_waits_for(client: &Client, silent: GroupId) -> Result<(), Cause> {
     for waiting in BTreeSet::from_iter(owners(client).await?) {
-        let reply = client.in_group(waiting).read(Question::Unfinished.encode()).await;
+        let reply = client.in_group(waiting).read(Query::Unfinished.encode()).await;
         let reply = Reply::decode(&reply.map_err(|error| Cause::of(waiting, error))?);
         let Ok(Reply::Unfinished { prepared, .. }) = reply else {
             return Err(Cause::Client(unexpected()));

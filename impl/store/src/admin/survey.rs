@@ -15,7 +15,7 @@ pub(super) use crate::client::membership::{LOOK_EVERY, members, since};
 use crate::client::membership::{members_since, read_index};
 use crate::client::{Client, ClientError, unexpected};
 use crate::kv::router::Groups;
-use crate::kv::{Question, Reply};
+use crate::kv::{Query, Reply};
 
 /// The time within which a new leader hears from every live server.
 const HEARD_WITHIN: Duration = Duration::from_secs(2);
@@ -33,7 +33,7 @@ pub(super) struct Directory {
 
 impl Directory {
     pub(super) async fn read(client: &Client) -> Result<Self, Error> {
-        let reply = client.in_group(DIRECTORY).read(Question::Directory.encode()).await?;
+        let reply = client.in_group(DIRECTORY).read(Query::Directory.encode()).await?;
         let Ok(Reply::Directory { groups: next, closed, removed, .. }) = Reply::decode(&reply) else {
             return Err(ClientError::Unexpected.into());
         };

@@ -23,7 +23,7 @@ use super::link::Link;
 use super::{ClientError, Completion, Done, span};
 use super::{Operation, Session};
 use crate::kv::router::Router;
-use crate::kv::{Question, Reply};
+use crate::kv::{Query, Reply};
 
 /// Maximum operations in flight per group. Each update in flight needs a session, and servers keep a limited number.
 const SESSIONS_MAX: usize = 256;
@@ -267,10 +267,8 @@ impl<N: Network> Multiplexer<N> {
         let is_routed = |lane: &Lane| lane.current.as_ref().is_some_and(|it| it.routed.is_some());
         // A group without a majority cannot refuse keys that have left it.
         if self.lanes.iter().any(|lane| lane.session.is_searching() && is_routed(lane)) {
-            let request = Request {
-                number: DIRECTORY,
-                ask: RequestKind::ReadStale(Question::Directory.encode().into()),
-            };
+            let request =
+                Request { number: DIRECTORY, ask: RequestKind::ReadStale(Query::Directory.encode().into()) };
             members.iter().for_each(|&server| self.link.push(server, GROUP, &request));
         }
         for server in self.link.known().collect::<Vec<_>>() {

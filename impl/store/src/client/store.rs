@@ -10,7 +10,7 @@ use spec::{Refusal, ServerSet, Slot};
 
 use super::{Client, ClientError};
 use crate::kv::router::{self, Listing, Router, Unsteady};
-use crate::kv::{Action, Change, Entry, Outcome, Question, Reply, Step, Usage};
+use crate::kv::{Action, Change, Entry, Outcome, Query, Reply, Step, Usage};
 use crate::pending::Pending;
 
 /// A client of the key-value store. If the store is sharded, each request goes to its key's group, and requests that span
@@ -37,7 +37,7 @@ impl StoreClient {
 
     /// Returns a key's value, or `None` if it is absent.
     pub fn get(&self, key: impl AsRef<[u8]>) -> Pending<Option<Vec<u8>>> {
-        self.ask(Question::Get { key: key.as_ref().into() }, found)
+        self.ask(Query::Get { key: key.as_ref().into() }, found)
     }
 
     /// Sets a key's value.
@@ -136,7 +136,7 @@ impl StoreClient {
     /// Reads several keys atomically. The steps must be read-only. Across groups this needs no right to write, but a client without
     /// it gets `NoAnswer` if its keys keep changing in several groups.
     pub fn read(&self, steps: Vec<Step>) -> Pending<Vec<Outcome>> {
-        self.ask(Question::Read(steps), outcomes)
+        self.ask(Query::Read(steps), outcomes)
     }
 
     /// The timeout of each operation.
@@ -203,7 +203,7 @@ impl StoreClient {
             let Some(group) = router.found(initial_epoch.encode()).await.map_err(midway)? else {
                 return Ok(None);
             };
-            router.reach().in_group(group).read(Question::Directory.encode()).await.map_err(midway)?;
+            router.reach().in_group(group).read(Query::Directory.encode()).await.map_err(midway)?;
             Ok(Some(group))
         })
     }
@@ -279,9 +279,9 @@ impl StoreClient {
         })
     }
 
-    fn ask<T: 'static>(&self, question: Question, read: fn(Reply) -> Result<T, Error>) -> Pending<T> {
+    fn ask<T: 'static>(&self, query: Query, read: fn(Reply) -> Result<T, Error>) -> Pending<T> {
         let router = self.0.clone();
-        Pending::begin(async move { read(router.ask(question).await?) })
+        Pending::begin(async move { read(router.ask(query).await?) })
     }
 }
 

@@ -3,8 +3,8 @@
 //! The largest pair fills a request when it is written. To move it, to delete it, or to read on after it takes a few bytes more.
 
 use super::control::Inquiry;
-use super::feed::Query;
-use super::request::{Action, Change, Question};
+use super::feed::FeedQuery;
+use super::request::{Action, Change, Query};
 
 /// More than any request needs around a pair, and less than a message has to spare.
 const ALLOWANCE_BYTES: usize = 256;
@@ -26,8 +26,8 @@ pub fn of_update(update: &[u8]) -> usize {
 /// How many bytes this query may have beyond the limit.
 #[must_use]
 pub fn of_query(query: &[u8]) -> usize {
-    let is_question = matches!(postcard::take_from_bytes::<Question>(query), Ok((_, [])));
-    if is_question || Inquiry::decode(query).is_some() || Query::decode(query).is_some() {
+    let is_query = matches!(postcard::take_from_bytes::<Query>(query), Ok((_, [])));
+    if is_query || Inquiry::decode(query).is_some() || FeedQuery::decode(query).is_some() {
         ALLOWANCE_BYTES
     } else {
         0

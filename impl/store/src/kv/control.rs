@@ -1,6 +1,6 @@
-//! What servers and this crate's client say to the store beside [`Change`](super::Change)s and [`Question`](super::Question)s.
+//! What servers and this crate's client say to the store beside [`Change`](super::Change)s and [`Query`](super::Query)s.
 //!
-//! Each message begins with a tag that no change or question has, so a release without it answers [`Reply::Malformed`] and changes
+//! Each message begins with a tag that no change or query has, so a release without it answers [`Reply::Malformed`] and changes
 //! nothing.
 
 use std::collections::BTreeMap;
@@ -40,7 +40,7 @@ pub enum Control {
 pub enum Inquiry {
     /// Asks for a [`Report`].
     Report,
-    /// Like [`Question::Partitions`](super::Question::Partitions), in bounded time: a page may end with a key of another partition.
+    /// Like [`Query::Partitions`](super::Query::Partitions), in bounded time: a page may end with a key of another partition.
     Partitions { partitions: Vec<Partition>, after: Option<Vec<u8>> },
     /// One round of a read across groups: reads the subject, unless it is unchanged since an earlier reading's stamp.
     Observe { subject: Subject, since: Option<Slot> },

@@ -1,6 +1,6 @@
 //! The queries of the change feed, and their answers.
 //!
-//! Both begin with a tag that no question and no reply has. So a release without them answers
+//! Both begin with a tag that no query and no reply has. So a release without them answers
 //! [`Reply::Malformed`](super::Reply::Malformed), and a client can tell.
 
 use std::borrow::Cow;
@@ -25,7 +25,7 @@ const ANSWER_SLOTS: usize = 8192;
 const PIECE_BYTES: usize = 16;
 
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) enum Query<'a> {
+pub(crate) enum FeedQuery<'a> {
     /// Asks for the updates and their notes from a slot on, without the first `offset` bytes of that slot's.
     Effects { first: Slot, offset: usize },
     /// Asks for the next records with a prefix.
@@ -60,7 +60,7 @@ pub(crate) struct Piece {
     pub(crate) bytes: Vec<u8>,
 }
 
-impl<'a> Query<'a> {
+impl<'a> FeedQuery<'a> {
     pub(crate) fn encode(&self) -> Vec<u8> {
         encode(&(TAG, self))
     }
@@ -125,7 +125,7 @@ pub(super) fn for_readers(update: &[u8]) -> Cow<'_, [u8]> {
     }
 }
 
-/// Answers [`Query::Effects`].
+/// Answers [`FeedQuery::Effects`].
 pub(super) fn effects_from(log: &dyn AppliedLog, first: Slot, mut offset: usize) -> Answer {
     if first < log.first() {
         return Answer::Trimmed(log.first());

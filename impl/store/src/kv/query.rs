@@ -1,4 +1,4 @@
-//! The store's answers to questions.
+//! The store's answers to queries.
 
 use std::cell::Cell;
 use std::ops::Bound;
@@ -10,7 +10,7 @@ use super::control::Inquiry;
 use super::lifetimes::{End, Lifetimes};
 use super::record::Record;
 use super::records::Records;
-use super::request::{Question, STEPS_MAX, Step};
+use super::request::{Query, STEPS_MAX, Step};
 use super::store::{ENTRY_BYTES, READ_BYTES_MAX, Store, size};
 use super::views::View;
 use super::{Entry, Outcome, Reply, encode};
@@ -28,34 +28,32 @@ type Page<T> = (Vec<(Vec<u8>, T)>, bool);
 
 impl Store {
     /// The encoded reply.
-    pub(super) fn answer(&self, question: &Question) -> Vec<u8> {
-        match question {
-            Question::Get { key } => match (self.sharing.denial([key.as_slice()], false), self.record(key)) {
+    pub(super) fn answer(&self, query: &Query) -> Vec<u8> {
+        match query {
+            Query::Get { key } => match (self.sharing.denial([key.as_slice()], false), self.record(key)) {
                 (None, Some(record)) if self.is_overdue(record) => Reply::Overdue,
                 (None, Some(record)) => return Reply::encode_found(record.value()),
                 (denial, _) => denial.unwrap_or(Reply::NotFound),
             },
-            Question::List { prefix, after } => {
+            Query::List { prefix, after } => {
                 let of_record = |record: &Record| record.value().to_vec();
                 let page = self.page(prefix, after.as_deref(), usize::MAX, of_record, Vec::len);
                 page.map_or_else(|locked| locked, |(entries, more)| Reply::Listed { entries, more })
             }
-            Question::Read(steps) => self.read_all(steps),
-            Question::Scan { prefix, after, max, values } => {
+            Query::Read(steps) => self.read_all(steps),
+            Query::Scan { prefix, after, max, values } => {
                 let max = usize::try_from(*max).unwrap_or(usize::MAX);
                 let of_record = |record: &Record| self.entry_now(record, *values);
                 let page = self.page(prefix, after.as_deref(), max, of_record, |entry| entry.value.len());
                 let total = self.records.len();
                 page.map_or_else(|locked| locked, |(entries, more)| Reply::Scanned { entries, more, total })
             }
-            Question::Directory => self.sharing.directory(),
-            Question::Decision(slot) if self.holds.contains(*slot) => Reply::Decided(None),
-            Question::Decision(slot) => Reply::Decided(self.sharing.shard.decision(*slot)),
-            Question::Unfinished => {
-                self.sharing.unfinished(self.holds.slots().map(|slot| self.hold_id(slot)))
-            }
+            Query::Directory => self.sharing.directory(),
+            Query::Decision(slot) if self.holds.contains(*slot) => Reply::Decided(None),
+            Query::Decision(slot) => Reply::Decided(self.sharing.shard.decision(*slot)),
+            Query::Unfinished => self.sharing.unfinished(self.holds.slots().map(|slot| self.hold_id(slot))),
             // Its callers take every key of the page for one of these partitions.
-            Question::Partitions { partitions, after } => {
+            Query::Partitions { partitions, after } => {
                 self.contents(partitions, after.as_deref(), usize::MAX)
             }
         }

@@ -8,7 +8,7 @@ use spec::shard::{GroupId, Partition, TransactionId};
 
 use crate::byte_string;
 
-/// The store's reply to a change or a question.
+/// The store's reply to a change or a query.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Reply {
     /// Put or put-if-absent: the key was new.
@@ -103,7 +103,7 @@ pub enum Reply {
         /// Transactions that this group coordinated and committed, each with the other groups, which may not have finished.
         committed: Vec<(Slot, Vec<GroupId>)>,
     },
-    /// A question concerns a key whose time is up, and no tick has removed that key yet. Ask again: another leader could count the
+    /// A query concerns a key whose time is up, and no tick has removed that key yet. Ask again: another leader could count the
     /// time otherwise, so the key is neither there nor gone.
     Overdue,
 }
@@ -138,7 +138,7 @@ pub struct Entry {
     /// The slot of its last change.
     pub revision: Slot,
     /// Its remaining lifetime in milliseconds; none if it does not expire. A change reports it as of the last tick, so about a
-    /// quarter of a second too long at most. A question also subtracts the time since.
+    /// quarter of a second too long at most. A query also subtracts the time since.
     pub lives_ms: Option<u64>,
 }
 

@@ -209,7 +209,7 @@ pub enum Action<B = Vec<u8>> {
     Append(#[serde(with = "byte_string")] B),
     /// Gives it another lifetime.
     Live(Lifetime),
-    /// Like `Look`, but a key without a value gives [`Outcome::Absent`](super::Outcome::Absent). Only a question may have this action.
+    /// Like `Look`, but a key without a value gives [`Outcome::Absent`](super::Outcome::Absent). Only a query may have this action.
     Watch,
 }
 
@@ -247,9 +247,9 @@ pub struct Tick<B = Vec<u8>> {
 #[serde(bound(serialize = "B: AsRef<[u8]>", deserialize = "B: From<&'de [u8]>"))]
 pub struct Key<B = Vec<u8>>(#[serde(with = "byte_string")] pub B);
 
-/// A question to the store.
+/// A query to the store.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub enum Question {
+pub enum Query {
     /// Reads a key's value.
     Get {
         /// The key.
@@ -418,7 +418,7 @@ impl<B: AsRef<[u8]>> Condition<B> {
     }
 }
 
-impl Question {
+impl Query {
     /// The query to ask.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {

@@ -23,7 +23,7 @@ use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId};
 
 use super::control::Trailer;
-use super::{Action, Change, Condition, Dialect, Entry, Outcome, Question, Reply, Step, partitions};
+use super::{Action, Change, Condition, Dialect, Entry, Outcome, Query, Reply, Step, partitions};
 use crate::pending::Pending;
 pub use commit::Prepared;
 use directory::Directory;
@@ -42,10 +42,10 @@ const PAUSE_MAX: Duration = Duration::from_millis(20);
 pub trait Groups: Clone + Send + Sync + 'static {
     /// Proposes a change. Resolves to its slot and the store's reply.
     fn propose(&self, group: GroupId, change: Vec<u8>) -> Pending<(Slot, Vec<u8>)>;
-    fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>>;
+    fn read(&self, group: GroupId, query: Vec<u8>) -> Pending<Vec<u8>>;
     /// Asks any one replica, which needs no majority.
-    fn read_any(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>> {
-        self.read(group, question)
+    fn read_any(&self, group: GroupId, query: Vec<u8>) -> Pending<Vec<u8>> {
+        self.read(group, query)
     }
     fn pause(&self, length: Duration) -> impl Future<Output = ()> + Send;
     /// The caller's timeout.
@@ -90,7 +90,7 @@ impl<G> Router<G> {
         Router { groups, directory: Arc::clone(&self.directory), dialect: self.dialect, confined: None }
     }
 
-    /// This router, confined to keys in `groups`. A request whose keys turn out to be elsewhere gets [`MOVED`]. A question does
+    /// This router, confined to keys in `groups`. A request whose keys turn out to be elsewhere gets [`MOVED`]. A query does
     /// not wait for an overdue key, since it may join those of several callers.
     #[must_use]
     pub fn confined_to(self, groups: BTreeSet<GroupId>) -> Self {
@@ -178,7 +178,7 @@ impl<G: Groups> Router<G> {
         revisions: &[Slot],
         action: Action,
     ) -> Result<(Slot, Reply), Error> {
-        let Reply::Outcomes(outcomes) = self.ask(Question::Read(vec![Step::new(key, Action::Look)])).await?
+        let Reply::Outcomes(outcomes) = self.ask(Query::Read(vec![Step::new(key, Action::Look)])).await?
         else {
             return Err(G::unexpected());
         };
@@ -209,7 +209,7 @@ impl<G: Groups> Router<G> {
             return;
         }
         let looks = found.iter().map(|(step, _)| Step::new(step.key.clone(), Action::Look)).collect();
-        let Ok(Reply::Outcomes(later)) = self.ask(Question::Read(looks)).await else { return };
+        let Ok(Reply::Outcomes(later)) = self.ask(Query::Read(looks)).await else { return };
         for ((_, entry), later) in found.iter_mut().zip(later) {
             match later {
                 Outcome::Found(later) if later.revision == entry.revision => {
@@ -228,19 +228,19 @@ impl<G: Groups> Router<G> {
         }))
     }
 
-    /// Answers a question.
-    pub async fn ask(&self, question: Question) -> Result<Reply, Error> {
+    /// Answers a query.
+    pub async fn ask(&self, query: Query) -> Result<Reply, Error> {
         let mut waited = Duration::ZERO;
-        let keys: Vec<&[u8]> = match &question {
-            Question::Get { key } => vec![key],
-            Question::Read(steps) => steps.iter().map(|step| step.key.as_slice()).collect(),
-            Question::List { prefix, after } => {
+        let keys: Vec<&[u8]> = match &query {
+            Query::Get { key } => vec![key],
+            Query::Read(steps) => steps.iter().map(|step| step.key.as_slice()).collect(),
+            Query::List { prefix, after } => {
                 let scan = Scan { prefix: prefix.clone(), after: after.clone(), max: u32::MAX, values: true };
                 let (entries, more, _) = self.scan(scan).await?;
                 let entries = entries.into_iter().map(|(key, entry)| (key, entry.value)).collect();
                 return Ok(Reply::Listed { entries, more });
             }
-            Question::Scan { prefix, after, max, values } => {
+            Query::Scan { prefix, after, max, values } => {
                 let (prefix, after) = (prefix.clone(), after.clone());
                 let (entries, more, total) =
                     self.scan(Scan { prefix, after, max: *max, values: *values }).await?;
@@ -248,14 +248,14 @@ impl<G: Groups> Router<G> {
             }
             _ => Vec::new(),
         };
-        let encoded = question.encode();
+        let encoded = query.encode();
         loop {
-            let (group, reply) = match (self.only_group(keys.iter().copied()), &question) {
+            let (group, reply) = match (self.only_group(keys.iter().copied()), &query) {
                 (Some(group), _) if !self.admits(group) => return Ok(MOVED),
-                (None, Question::Read(steps)) => self.read_across(steps, &mut waited).await?,
+                (None, Query::Read(steps)) => self.read_across(steps, &mut waited).await?,
                 (group, _) => {
                     let group = group.unwrap_or(DIRECTORY);
-                    (group, self.question(group, encoded.clone()).await?)
+                    (group, self.query(group, encoded.clone()).await?)
                 }
             };
             if !self.heed(group, &reply, &mut waited).await? {
@@ -268,8 +268,8 @@ impl<G: Groups> Router<G> {
         decode_applied::<G>(self.groups.propose(group, change).await)
     }
 
-    async fn question(&self, group: GroupId, question: Vec<u8>) -> Result<Reply, Error> {
-        decode::<G>(self.groups.read(group, question).await)
+    async fn query(&self, group: GroupId, query: Vec<u8>) -> Result<Reply, Error> {
+        decode::<G>(self.groups.read(group, query).await)
     }
 
     /// Handles a denial. Returns whether to retry the request.

@@ -26,12 +26,12 @@ fn apply(store: &mut Store, slot: u64, change: &Change) -> Reply {
     Reply::decode(&store.apply(Slot(slot), &change.encode())).unwrap()
 }
 
-fn ask(store: &Store, question: &Question) -> Reply {
-    Reply::decode(&store.query(&question.encode())).unwrap()
+fn ask(store: &Store, query: &Query) -> Reply {
+    Reply::decode(&store.query(&query.encode())).unwrap()
 }
 
 fn get(store: &Store, key: &str) -> Reply {
-    ask(store, &Question::Get { key: key.into() })
+    ask(store, &Query::Get { key: key.into() })
 }
 
 fn put(key: &str, value: &str) -> Change {
@@ -105,7 +105,7 @@ fn a_transaction_changes_all_its_keys_or_none() {
     assert_eq!(apply(&mut store, 4, &transaction(3)), Reply::Unmet(1));
     let read = ["a", "b", "c"].map(|key| Step::new(key, Action::Get)).to_vec();
     let outcomes = vec![found("2", 3, None), found("2", 3, None), Outcome::NotFound];
-    assert_eq!(ask(&store, &Question::Read(read)), Reply::Outcomes(outcomes));
+    assert_eq!(ask(&store, &Query::Read(read)), Reply::Outcomes(outcomes));
 }
 
 #[test]
@@ -192,12 +192,12 @@ fn pages_of_a_list_tell_every_key_with_the_prefix_once_and_in_order() {
     for (slot, key) in (1..).zip(keys.iter().cloned().chain(["o".into(), "q".into()])) {
         store.change(Slot(slot), &Change::Put { key, value: vec![7; 10_000] });
     }
-    let list = |after| Question::List { prefix: vec![b'p', 0xFF], after };
-    let scan = |after| Question::Scan { prefix: vec![b'p', 0xFF], after, max: 3, values: false };
-    for question in [&list as &dyn Fn(_) -> _, &scan] {
+    let list = |after| Query::List { prefix: vec![b'p', 0xFF], after };
+    let scan = |after| Query::Scan { prefix: vec![b'p', 0xFF], after, max: 3, values: false };
+    for query in [&list as &dyn Fn(_) -> _, &scan] {
         let (mut listed, mut after, mut pages) = (Vec::new(), None, 0);
         loop {
-            let more = match ask(&store, &question(after)) {
+            let more = match ask(&store, &query(after)) {
                 Reply::Listed { entries, more } => {
                     listed.extend(entries.into_iter().map(|(key, _)| key));
                     more
@@ -250,7 +250,7 @@ fn steps_on_keys_of_several_parts_are_refused_by_each_of_them() {
     for part in 0..5 {
         let mut store = Store::shard(part, 5);
         assert_eq!(apply(&mut store, 1, &Change::steps(steps.clone())), Reply::Apart { shards: 5 });
-        assert_eq!(ask(&store, &Question::Read(steps.clone())), Reply::Apart { shards: 5 });
+        assert_eq!(ask(&store, &Query::Read(steps.clone())), Reply::Apart { shards: 5 });
     }
 }
 
@@ -259,7 +259,7 @@ fn bytes_that_are_no_request_change_nothing() {
     let mut store = Store::default();
     assert_eq!(Reply::decode(&store.apply(Slot(1), &[0xFF; 9])).unwrap(), Reply::Malformed);
     assert_eq!(Reply::decode(&store.query(&[])).unwrap(), Reply::Malformed);
-    let changes = Question::Read(vec![Step::new("k", Action::Delete)]);
+    let changes = Query::Read(vec![Step::new("k", Action::Delete)]);
     assert_eq!(ask(&store, &changes), Reply::Malformed);
     assert_eq!(store, Store::default());
 }

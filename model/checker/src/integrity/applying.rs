@@ -70,7 +70,7 @@ const ANY_RESULT_ANSWERS: Mistake = Mistake {
 };
 const TRIMMED_AS_EXECUTED: Mistake = Mistake {
     name: "trimmed-as-executed",
-    instead: "a stream is trimmed as far as it is chosen, and not as far as a checkpoint covers it",
+    instead: "a stream is trimmed as far as it is chosen, and not as far as a shared snapshot covers it",
 };
 const ONLY_LEADER_BELIEVED: Mistake = Mistake {
     name: "only-leader-believed",
@@ -128,8 +128,8 @@ struct State {
     /// The slots at which the log begins and ends.
     base: u64,
     chosen: u64,
-    /// In the merged order: the shared checkpoint, and what its stream has dropped.
-    checkpoint: u64,
+    /// In the merged order: the shared snapshot, and what its stream has dropped.
+    shared_snapshot: u64,
     trim: Trim,
     /// The data directory.
     trust: Trust,
@@ -168,7 +168,7 @@ enum Action {
     Freeze,
     Fetch(u64),
     FetchUnreadable,
-    Checkpoint,
+    SharedSnapshot,
     Tick,
     Miscount { freezes: bool },
     Crash,
@@ -271,7 +271,7 @@ impl State {
     fn fetch(&mut self, slot: u64) -> Option<()> {
         self.learn(slot)?;
         if self.is_merged {
-            require(slot == self.checkpoint && slot > 0)?;
+            require(slot == self.shared_snapshot && slot > 0)?;
         } else {
             require(
                 slot > self.snapshot.map_or(0, |it| it.content.slot)
@@ -324,9 +324,9 @@ impl State {
         self.chosen = self.base + SLOTS + 1;
         let wanted = self.process.and_then(|it| it.applier.wanted_snapshot());
         if wanted.is_some_and(|least| least.0 <= self.chosen) {
-            self.checkpoint = self.chosen;
+            self.shared_snapshot = self.chosen;
         }
-        self.fetch(self.checkpoint);
+        self.fetch(self.shared_snapshot);
         while self.process.is_some_and(|it| self.deliver(it.applier.position().0 + 1).is_some()) {}
         self.process.is_none_or(|it| self.serves(&it.applier, self.chosen, variant))
     }
@@ -369,7 +369,7 @@ impl World for State {
                     keeps,
                     base,
                     chosen: base,
-                    checkpoint: base,
+                    shared_snapshot: base,
                     trim: Trim::default(),
                     trust: Trust::default(),
                     is_new: true,
@@ -395,7 +395,7 @@ impl World for State {
     }
 
     fn actions(&self, actions: &mut Vec<Action>) {
-        actions.extend([Action::Choose(self.chosen + 1), Action::Checkpoint, Action::Tick]);
+        actions.extend([Action::Choose(self.chosen + 1), Action::SharedSnapshot, Action::Tick]);
         let Some(Process { applier, .. }) = self.process else {
             let foreign = [1, self.base + 1, self.base + SLOTS].map(Found::Foreign);
             actions.extend(
@@ -436,13 +436,13 @@ impl World for State {
                 )?;
                 self.has_unreadable = applier.has_passed(slot) || variant.is(STORED_BEFORE_ACCEPTED);
             }
-            Action::Checkpoint => self.checkpoint = require(self.is_merged).map(|()| self.chosen)?,
+            Action::SharedSnapshot => self.shared_snapshot = require(self.is_merged).map(|()| self.chosen)?,
             Action::Tick => {
                 require(self.is_merged)?;
                 self.trim.on_tick(if variant.is(TRIMMED_AS_EXECUTED) {
                     self.chosen
                 } else {
-                    self.checkpoint
+                    self.shared_snapshot
                 });
             }
             Action::Miscount { freezes } => {
@@ -498,7 +498,7 @@ impl World for State {
 
     fn place(&self, action: &Action) -> Place {
         match action {
-            Action::Choose(_) | Action::Checkpoint | Action::Tick => Place::At(0),
+            Action::Choose(_) | Action::SharedSnapshot | Action::Tick => Place::At(0),
             Action::Deliver(_) | Action::HearPeer | Action::Fetch(_) | Action::FetchUnreadable => {
                 Place::Arrow { from: 0, to: 1 }
             }
@@ -521,15 +521,15 @@ impl World for State {
         let snapshot = self
             .snapshot
             .map_or("It has no snapshot".into(), |it| format!("Its snapshot {}", told(it.content)));
-        let checkpoint = if self.is_merged {
-            format!(" Its checkpoint is at slot {}.", self.checkpoint)
+        let shared_snapshot = if self.is_merged {
+            format!(" Its shared snapshot is at slot {}.", self.shared_snapshot)
         } else {
             String::new()
         };
         vec![
             (
                 "the cluster".into(),
-                format!("Has acknowledged the log up to slot {}.{checkpoint}", self.chosen),
+                format!("Has acknowledged the log up to slot {}.{shared_snapshot}", self.chosen),
             ),
             ("the server".into(), format!("{process} Its state machine {}. {snapshot}.", told(self.content))),
         ]
@@ -574,7 +574,7 @@ impl Display for Action {
             Self::Freeze => "the server takes a snapshot",
             Self::Fetch(slot) => return write!(f, "the server gets a peer's snapshot of slot {slot}"),
             Self::FetchUnreadable => "the state machine rejects a peer's snapshot, and the server stops",
-            Self::Checkpoint => "another executor writes a checkpoint",
+            Self::SharedSnapshot => "another executor writes a shared snapshot",
             Self::Tick => "the stream is trimmed",
             Self::Miscount { freezes: false } => {
                 "the state machine miscounts in the next slot, and is outvoted"

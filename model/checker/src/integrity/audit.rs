@@ -100,7 +100,7 @@ struct Scope {
     /// So many servers take the log step by step. The others pass each entry as soon as it is chosen, unless they may get it wrong.
     lagging: u8,
     keeps: Keeps,
-    /// Whether the servers share their checkpoints, and an executor may be alone.
+    /// Whether the servers share their snapshots, and an executor may be alone.
     is_merged: bool,
     /// Whether an entry is chosen at any time after it is proposed, and not at once.
     is_late: bool,

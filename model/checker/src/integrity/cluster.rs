@@ -7,7 +7,7 @@
 //!
 //! Further runs of the same servers have rolled-back disks, or an earlier cluster's servers and clients: see `identity`.
 //!
-//! No new server joins. The merged order has one group here, and its copies share checkpoints.
+//! No new server joins. The merged order has one group here, and its copies share their snapshots.
 
 mod clients;
 mod disk;

@@ -101,11 +101,11 @@ impl Servers {
                 return place as usize;
             }
         }
-        self.compute(liveness, from, (input, code))
+        self.compute(liveness, from, input, code)
     }
 
     #[cold]
-    fn compute(&mut self, liveness: &Liveness, from: StateId, (input, code): (Input, u32)) -> usize {
+    fn compute(&mut self, liveness: &Liveness, from: StateId, input: Input, code: u32) -> usize {
         let was = self.node(from);
         let Computed { node, changed, sent, events, effects, armed, panic } =
             liveness.stepper.compute(was, input);

@@ -476,12 +476,12 @@ impl Scan<'_> {
                 }
             }
             Message::Renew { view, round, .. } => self.now(Act::Request { view: *view, round: *round }),
-            Message::Grant { view, round, .. } => self.grants(message, (*view, *round)),
+            Message::Grant { view, round, .. } => self.grants(message, *view, *round),
             _ => {}
         }
     }
 
-    fn grants(&mut self, message: &Message<Value>, (view, round): (View, u64)) {
+    fn grants(&mut self, message: &Message<Value>, view: View, round: u64) {
         let (was, is) = (self.step.was.replica.grant(), self.step.is.replica.grant());
         match was.filter(|was| was.view == view) {
             Some(was) if was.round == round => {} // Resends a lost response.

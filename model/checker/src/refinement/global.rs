@@ -81,7 +81,7 @@ impl Machine {
         let chosen = |slot: Slot| around.ghost.chosen.get(&slot).copied();
         let epoch = |name| self.guards.memberships.epoch(name);
         Some(match *act {
-            Act::Propose { slot, view, value } => self.promises(around, (slot, view, value)),
+            Act::Propose { slot, view, value } => self.promises(around, slot, view, value),
             Act::Learn { slot, value: what } => {
                 let what = what.or(chosen(slot)).map_or(NO_VALUE, value);
                 let mut case = Case::of(act, Asked::WithOthers, [me, slot.0, what]);
@@ -160,7 +160,7 @@ impl Machine {
     }
 
     /// Facts for a proposal: the servers that left lower views by the end of the step, their prior votes, and rival proposals.
-    fn promises(&self, around: &Surroundings<'_>, (slot, of, what): (Slot, View, Choice)) -> Case {
+    fn promises(&self, around: &Surroundings<'_>, slot: Slot, of: View, what: Choice) -> Case {
         // A disk that fails no longer shows what its server promised: the leader's own count is judged instead.
         // The votes for a chosen slot are read from the servers. If one hides its vote, only agreement judges the value.
         let is_hidden =
@@ -195,7 +195,7 @@ impl Machine {
                 continue;
             }
             case.is(true, "promised", [server(id), view(of)]);
-            if let Some((below, vote)) = highest_vote((id, around.before(id)), around.before, of, slot) {
+            if let Some((below, vote)) = highest_vote(id, around.before(id), around.before, of, slot) {
                 case.is(true, "report", [server(id), view(of), slot.0, view(below), value(vote)]);
                 case.is(true, "proposed", [slot.0, view(below), value(vote)]);
             }
@@ -215,7 +215,8 @@ fn decided(case: &mut Case, ghost: &Ghost, slots: Range<u64>) {
 /// The highest vote below `view` that a server cast in a slot. Once a slot is chosen the ghost drops the votes for the chosen
 /// value, so the server's history is used instead.
 fn highest_vote(
-    (id, server): (ServerId, Peer<'_>),
+    id: ServerId,
+    server: Peer<'_>,
     ghost: &Ghost,
     view: View,
     slot: Slot,

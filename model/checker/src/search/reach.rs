@@ -14,7 +14,8 @@ use crate::system::question::Question;
 /// Why the search is incomplete.
 pub fn reach(
     probe: &'static Probe,
-    (request, index): (&Request, usize),
+    request: &Request,
+    index: usize,
     progress: &Progress,
 ) -> Result<Option<Counterexample>, &'static str> {
     let run = |system, path| {
@@ -35,7 +36,7 @@ pub fn reach(
         if !system.holds(QUESTION, &first) {
             return Ok(run(system, vec![(first, None)]));
         }
-        match explore_system(Engine::Reduced.into(), system, (&request, index), progress)
+        match explore_system(Engine::Reduced.into(), system, &request, index, progress)
             .into_answer(probe.name)
         {
             // Single states drop a dead message sooner than sets do, and the probe may need it.

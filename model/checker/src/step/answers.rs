@@ -30,8 +30,8 @@ pub(crate) fn drops_client(
     let is_dropped = |request| is.replica.waiting().all(|other| other != request) && !is_answered(request);
     !matches!(input, Input::Crash(_) | Input::Wipe | Input::Damage(_))
         && (was.replica.waiting().chain(submitted).any(is_dropped)
-            || lost_reads((was, is), input, effects) > 0
-            || starves_reads((was, is), input)
+            || lost_reads(was, is, input, effects) > 0
+            || starves_reads(was, is, input)
             || withholds_vote(was, input, effects))
 }
 
@@ -54,13 +54,13 @@ pub fn withholds_vote(was: &Node, input: Input, effects: &[Effect<Value>]) -> bo
 }
 
 /// Whether a vote makes reads wait that the holder of a lease would have served before. Under load there is always another vote.
-fn starves_reads((was, is): (&Node, &Node), input: Input) -> bool {
+fn starves_reads(was: &Node, is: &Node, input: Input) -> bool {
     let is_vote = matches!(input, Input::Deliver(sent) if matches!(sent.message, Message::Accept { .. }));
     is_vote && was.readable.is_some() && is.holder && is.readable.is_none()
 }
 
 /// How many reads no longer wait after a step, and were neither served nor refused.
-pub(super) fn lost_reads((was, is): (&Node, &Node), input: Input, effects: &[Effect<Value>]) -> usize {
+pub(super) fn lost_reads(was: &Node, is: &Node, input: Input, effects: &[Effect<Value>]) -> usize {
     let is_elsewhere = is.armed / READ_ELSEWHERE != was.armed / READ_ELSEWHERE;
     let reads = was.waiting_reads().chain((input == Input::Read && !is_elsewhere).then(|| was.next_read()));
     reads

@@ -86,7 +86,8 @@ impl Best<'_> {
     /// Saves and prints the best of all violations. `is_safe` says whether safety holds in every scope.
     pub(super) fn report(
         &self,
-        (mut outcomes, beside): (Vec<Outcome>, &Beside<'_>),
+        mut outcomes: Vec<Outcome>,
+        beside: &Beside<'_>,
         is_safe: bool,
         place: Option<&Place>,
     ) -> Result<Exit, Failure> {

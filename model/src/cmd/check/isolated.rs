@@ -69,7 +69,8 @@ pub(super) fn serve(method: Method, request: &Request) -> Result<Exit, Failure> 
 /// caller then explores the scope itself, and so has the run or the error to show.
 pub(super) fn explore(
     method: Method,
-    (request, index): (&Request, usize),
+    request: &Request,
+    index: usize,
     skipped: &Skipped,
     budget: Option<Duration>,
     progress: &Progress,

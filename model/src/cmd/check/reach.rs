@@ -34,7 +34,7 @@ pub(super) fn run(name: &str, request: &Request, place: &Place, as_json: bool) -
         || rate(visited(), "state sets", begun.elapsed()),
         || {
             scopes.iter().find_map(|&(index, scope)| {
-                let run = model::search::reach(probe, (request, index), &progress);
+                let run = model::search::reach(probe, request, index, &progress);
                 Some((scope, run.map_err(|reason| _ = incomplete.get_or_insert((scope.name, reason))).ok()??))
             })
         },

@@ -132,7 +132,7 @@ impl Drawing {
             if writes(event.input == Input::Flush, &event.local.effects) {
                 self.disk(event.server, row);
             }
-            chosen.iter().for_each(|&it| self.chosen((event.server, row), it));
+            chosen.iter().for_each(|&it| self.chosen(event.server, row, it));
             sent_in.extend(event.local.sent.iter().map(|&sent| (sent, row)));
             for effect in &event.local.effects {
                 let (spec::Effect::Send { to, message, .. }, Some(network)) = (effect, network) else {
@@ -145,7 +145,7 @@ impl Drawing {
                     && (is_too_long || !is_delivered)
                     && lost.insert((is_too_long.then_some(event.server), std::mem::discriminant(message)))
                 {
-                    self.lost((event.server, row), *to, is_too_long, &words::message(message));
+                    self.lost(event.server, row, *to, is_too_long, &words::message(message));
                 }
             }
         }
@@ -167,7 +167,7 @@ impl Drawing {
         }
     }
 
-    fn lost(&mut self, (from, sent): (ServerId, usize), to: ServerId, is_too_long: bool, words: &str) {
+    fn lost(&mut self, from: ServerId, sent: usize, to: ServerId, is_too_long: bool, words: &str) {
         let row = self.next_row();
         let ((x1, y1), (x2, y2)) = ((self.x(from), self.y(sent)), (self.x(to), self.y(row)));
         let (colour, why) = if is_too_long { (CRASH, "too long, so ") } else { (FAINT, "") };

@@ -14,7 +14,7 @@ use crate::tell::words;
 use crate::variants::rules::Branch;
 
 /// The steps at which this build's rules differ from the variant in this run, and how far it gets under them.
-pub(super) fn meant((system, run): (&System, &Steps), meant: &System) -> Value {
+pub(super) fn meant(system: &System, run: &Steps, meant: &System) -> Value {
     let mut state = meant.initial_state();
     let mut differ: Vec<Value> = Vec::new();
     for (place, (before, action)) in run.iter().enumerate() {
@@ -35,7 +35,7 @@ pub(super) fn meant((system, run): (&System, &Steps), meant: &System) -> Value {
                 differ.push(told);
             } else if differ.is_empty() {
                 differ.extend(
-                    otherwise((system, before, input), (meant, &state, meant_input), server)
+                    otherwise(system, before, input, meant, &state, meant_input, server)
                         .map(|does| json!({ "step": place + 1, "words": words::act_in(&system.scope, &act), "does": does })),
                 );
             }
@@ -56,8 +56,12 @@ fn difference(here: &[Branch], meant: &[Branch]) -> Option<Value> {
 /// A step's effects without the variant, if they differ although no rule's outcome does. The variant then mishandles the
 /// handlers' output.
 fn otherwise(
-    (system, before, input): (&System, &State, Input),
-    (meant, state, meant_input): (&System, &State, Input),
+    system: &System,
+    before: &State,
+    input: Input,
+    meant: &System,
+    state: &State,
+    meant_input: Input,
     server: ServerId,
 ) -> Option<Vec<String>> {
     let (here, meant) = (system.local(before, server, input), meant.local(state, server, meant_input));

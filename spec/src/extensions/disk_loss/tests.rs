@@ -199,9 +199,9 @@ fn who_notes_hears_the_old_incarnation_no_more_and_forgets_its_promise_and_votes
     give(&mut replica, ME, promise(MINE));
     assert_matches!(replica.role(), Role::Preparing(_), "one promise is left");
     let mut effects = Effects::new();
-    replica.receive_from((OTHER, NEW - 1), promise(MINE), NOW, &mut effects);
+    replica.receive_from(OTHER, NEW - 1, promise(MINE), NOW, &mut effects);
     assert_matches!(replica.role(), Role::Preparing(_));
-    replica.receive_from((OTHER, NEW), promise(MINE), NOW, &mut effects);
+    replica.receive_from(OTHER, NEW, promise(MINE), NOW, &mut effects);
     assert_matches!(replica.role(), Role::Leading(_));
 }
 
@@ -236,9 +236,9 @@ fn a_leader_that_notes_keeps_what_the_votes_have_chosen() {
 #[test]
 fn any_message_of_a_later_incarnation_notes_it() {
     let mut replica = start_from(three(), lost());
-    let mut hear = |from, message| {
+    let mut hear = |(from, incarnation), message| {
         let mut effects = Effects::new();
-        replica.receive_from(from, message, NOW, &mut effects);
+        replica.receive_from(from, incarnation, message, NOW, &mut effects);
         effects.drain().collect::<Vec<_>>()
     };
     let noted = Effect::Persist(Record::Noted { server: OTHER, incarnation: 2 });

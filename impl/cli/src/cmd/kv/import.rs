@@ -11,7 +11,7 @@ use leasehold_engine::support::error::Error;
 use leasehold_node::exit::{Exit, Failure};
 use leasehold_store::client;
 use leasehold_store::client::{REQUEST_BYTES_MAX, StoreClient};
-use leasehold_store::kv::{Action, Change, Lifetime, Outcome, Question, Reply, STEPS_MAX, Step, Usage};
+use leasehold_store::kv::{Action, Change, Lifetime, Outcome, Query, Reply, STEPS_MAX, Step, Usage};
 use spec::Slot;
 use spec::shard::GroupId;
 
@@ -212,7 +212,7 @@ fn first_revision(highest: Slot, now: Duration) -> Slot {
 }
 
 fn is_empty(store: &StoreClient, owners: &[GroupId]) -> Result<bool, Failure> {
-    let count = Question::Scan { prefix: Vec::new(), after: None, max: 0, values: false };
+    let count = Query::Scan { prefix: Vec::new(), after: None, max: 0, values: false };
     let begun = Instant::now();
     for (_, client) in store.shards().filter(|(group, _)| owners.contains(group)) {
         loop {

@@ -9,7 +9,7 @@ use leasehold_engine::wire::names::Address;
 use leasehold_node::exit::{Exit, Failure};
 use leasehold_store::client;
 use leasehold_store::client::{Client, Stale, StoreClient};
-use leasehold_store::kv::{Action, Condition, Entry, Outcome, Question, Reply, Step, partition_of};
+use leasehold_store::kv::{Action, Condition, Entry, Outcome, Query, Reply, Step, partition_of};
 use leasehold_store::pending::wait;
 use serde_json::{Map, Value};
 use spec::Slot;
@@ -137,7 +137,7 @@ fn read(client: &Client, key: &[u8], from: Option<Address>) -> Result<Vec<Outcom
     if let Some(from) = from {
         for _ in 0..2 {
             wait(client.router().guess())?;
-            match store.of_key(key).read_at(Question::Read(steps.clone()).encode(), from.clone()).wait() {
+            match store.of_key(key).read_at(Query::Read(steps.clone()).encode(), from.clone()).wait() {
                 Err(error) if error.kind() == ErrorKind::Removed => {}
                 answer => {
                     if let Ok(Reply::Outcomes(found)) = Reply::decode(&answer?) {
@@ -152,18 +152,16 @@ fn read(client: &Client, key: &[u8], from: Option<Address>) -> Result<Vec<Outcom
 
 /// Reads a key from one server's state. It needs no quorum: a group that lacks the key says where it has gone, as far as it knows.
 fn read_stale(client: &Client, key: &[u8], from: Option<&Address>) -> Result<(Vec<Outcome>, Stale), Failure> {
-    let ask =
-        |group: &Client, question: &Question| match group.read_stale(question.encode(), from.cloned()).wait()
-        {
-            Ok(stale) => Ok(Some((Reply::decode(&stale.value).unwrap_or(Reply::Malformed), stale))),
-            Err(error) if error.kind() == ErrorKind::Removed => Ok(None),
-            Err(error) => Err(failure(&error)),
-        };
-    let (question, begun) = (Question::Read(vec![Step::new(key, Action::Get)]), Instant::now());
+    let ask = |group: &Client, query: &Query| match group.read_stale(query.encode(), from.cloned()).wait() {
+        Ok(stale) => Ok(Some((Reply::decode(&stale.value).unwrap_or(Reply::Malformed), stale))),
+        Err(error) if error.kind() == ErrorKind::Removed => Ok(None),
+        Err(error) => Err(failure(&error)),
+    };
+    let (query, begun) = (Query::Read(vec![Step::new(key, Action::Get)]), Instant::now());
     wait(client.router().guess()).map_err(|error| failure(&error))?; // The key's first group may be gone.
     let mut group = client.store().of_key(key);
     loop {
-        let guide = match ask(&group, &question)? {
+        let guide = match ask(&group, &query)? {
             Some((Reply::Outcomes(found), stale)) => return Ok((found, stale)),
             Some((Reply::Locked { .. } | Reply::InOtherGroup { .. } | Reply::Overdue, _)) => group,
             Some((other, _)) => return Err(refused(&other)),
@@ -175,7 +173,7 @@ fn read_stale(client: &Client, key: &[u8], from: Option<&Address>) -> Result<(Ve
                 "the key is locked, moving or about to expire, as far as this server knows: read it without --stale, or --from another",
             ));
         }
-        let owner = match ask(&guide, &Question::Directory)? {
+        let owner = match ask(&guide, &Query::Directory)? {
             Some((Reply::Directory { initial_groups, moved, .. }, _)) => {
                 let partition = partition_of(key, initial_groups);
                 let moved = moved.into_iter().find(|&(other, _)| other == partition);

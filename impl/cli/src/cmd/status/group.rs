@@ -12,7 +12,7 @@ use leasehold_engine::wire::status::{CATCHING_UP_AFTER, Health, ServerRole, Stat
 use leasehold_node::exit::Failure;
 use leasehold_store::client::poll::poll_groups;
 use leasehold_store::client::{Client, Destination};
-use leasehold_store::kv::{Question, Reply};
+use leasehold_store::kv::{Query, Reply};
 use serde_json::{Value, json};
 use spec::{Membership, ServerId, ServerSet, Slot};
 
@@ -171,10 +171,8 @@ pub(super) fn blocked(
         return Ok(Vec::new());
     }
     let client = Client::connect(destination)?.with_timeout(timeout);
-    let asked: Vec<_> = working
-        .iter()
-        .map(|it| (it.id, client.in_group(it.id).read(Question::Unfinished.encode())))
-        .collect();
+    let asked: Vec<_> =
+        working.iter().map(|it| (it.id, client.in_group(it.id).read(Query::Unfinished.encode()))).collect();
     let mut lines = Vec::new();
     for (group, answer) in asked {
         let Ok(Ok(Reply::Unfinished { prepared, .. })) = answer.wait().map(|it| Reply::decode(&it)) else {

@@ -47,7 +47,8 @@ impl CatchUp {
     /// Notes a question, unless its answer is on its way.
     pub(crate) fn on_question(
         &mut self,
-        (first, last): (Slot, Slot),
+        first: Slot,
+        last: Slot,
         replica: &Replica,
         holds: impl Fn(Key) -> bool,
         now: LocalTime,

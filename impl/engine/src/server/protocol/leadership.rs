@@ -78,11 +78,13 @@ pub(crate) fn leave_hung_machines(core: &mut Core<impl Environment, impl StateMa
     for id in core.groups.hosted_ids() {
         let Some(roster) = core.roster(id).filter(|it| it.group.leads()) else { continue };
         let (host, replica) = (&roster.group.host, &roster.group.replica);
-        let slots = (host.applied(replica), host.numbering().number(replica.history().last()));
+        let (applied, last) = (host.applied(replica), host.numbering().number(replica.history().last()));
         match handover::decide(
             host.is_unfit(),
-            (host.delay(roster.now), HUNG_AFTER),
-            slots,
+            host.delay(roster.now),
+            HUNG_AFTER,
+            applied,
+            last,
             roster.keeping_up(),
         ) {
             Handover::Stay => {}

@@ -21,7 +21,7 @@ impl ReadRounds {
     }
 
     /// Whether a peer gets this round's request.
-    pub(crate) fn admits(&self, to: ServerId, (view, round): (View, u64)) -> bool {
+    pub(crate) fn admits(&self, to: ServerId, view: View, round: u64) -> bool {
         let granted = self.0.get(&to).filter(|it| it.0 == view).map_or(0, |it| it.1);
         round.saturating_sub(granted) <= BEHIND_MAX
     }
@@ -35,7 +35,7 @@ mod tests {
     fn a_peer_is_asked_while_its_latest_grant_of_the_view_is_recent() {
         let (mut rounds, peer) = (ReadRounds::default(), ServerId(1));
         let [view, next] = [1, 2].map(|number| View::new(number, ServerId(0)));
-        let last = |rounds: &ReadRounds, view| (1..1_000).rfind(|&round| rounds.admits(peer, (view, round)));
+        let last = |rounds: &ReadRounds, view| (1..1_000).rfind(|&round| rounds.admits(peer, view, round));
         assert_eq!(last(&rounds, view), Some(BEHIND_MAX));
         [500, 7].into_iter().for_each(|round| rounds.on_grant(peer, (view, round)));
         assert_eq!([view, next].map(|it| last(&rounds, it)), [Some(500 + BEHIND_MAX), Some(BEHIND_MAX)]);

@@ -98,7 +98,7 @@ pub(crate) fn on_written<D: Storage, N: Network, S: StateMachine>(
 ) -> Result<(), String> {
     let all = groups.total_progress();
     let Some(group) = groups.get_mut(group) else { return Ok(()) };
-    group.on_snapshot_written(content, result, (now, all), &mut io.journal)
+    group.on_snapshot_written(content, result, now, all, &mut io.journal)
 }
 
 /// Requests the missing parts of snapshots being fetched, when due.

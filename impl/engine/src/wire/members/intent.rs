@@ -88,7 +88,7 @@ mod tests {
     }
 
     /// The quorums after each change to so many voters.
-    fn through(voters: u8, (phase1_quorum, phase2_quorum): (u8, u8), counts: &[u8]) -> Vec<(u8, u8)> {
+    fn through(voters: u8, phase1_quorum: u8, phase2_quorum: u8, counts: &[u8]) -> Vec<(u8, u8)> {
         let membership = Membership { phase1_quorum, phase2_quorum, ..Membership::of(first(voters)) };
         let mut epoch =
             Epoch { name: Slot::NONE, membership, contacts: Vec::new(), removed: ServerSet::EMPTY };
@@ -104,9 +104,9 @@ mod tests {
 
     #[test]
     fn a_quorum_is_kept_through_sizes_at_which_it_is_a_majority() {
-        assert_eq!(through(3, (1, 3), &[4, 5, 4, 3]), [(2, 3), (3, 3), (2, 3), (1, 3)]);
-        assert_eq!(through(4, (2, 3), &[3]), [(2, 3)]);
-        assert_eq!(through(3, (2, 2), &[4, 5, 3]), [(3, 3), (3, 3), (2, 2)]);
+        assert_eq!(through(3, 1, 3, &[4, 5, 4, 3]), [(2, 3), (3, 3), (2, 3), (1, 3)]);
+        assert_eq!(through(4, 2, 3, &[3]), [(2, 3)]);
+        assert_eq!(through(3, 2, 2, &[4, 5, 3]), [(3, 3), (3, 3), (2, 2)]);
     }
 
     #[test]
@@ -114,7 +114,7 @@ mod tests {
         for voters in 2..=7 {
             for phase2 in 2..=voters {
                 for phase1 in (voters + 1 - phase2).max(2)..=voters {
-                    let seen = through(voters, (phase1, phase2), &[7, 6, 5, 4, 3, 2, 3]);
+                    let seen = through(voters, phase1, phase2, &[7, 6, 5, 4, 3, 2, 3]);
                     assert!(
                         seen.iter().all(|it| it.0.min(it.1) > 1),
                         "({phase1}, {phase2}) of {voters}: {seen:?}"
@@ -137,7 +137,7 @@ mod tests {
         for voters in 1..=7 {
             for phase2 in 1..=voters {
                 for phase1 in voters + 1 - phase2..=voters {
-                    let seen = through(voters, (phase1, phase2), &[voters, voters + 1, voters + 2, voters]);
+                    let seen = through(voters, phase1, phase2, &[voters, voters + 1, voters + 2, voters]);
                     assert_eq!([seen[0], seen[3]], [(phase1, phase2); 2], "of {voters}");
                 }
             }

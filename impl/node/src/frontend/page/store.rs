@@ -16,7 +16,7 @@ use leasehold_engine::support::error::{Error, ErrorKind};
 use leasehold_store::client;
 use leasehold_store::client::REQUEST_BYTES_MAX;
 use leasehold_store::kv::router::{Groups, OVER_QUOTA, Router};
-use leasehold_store::kv::{Action, Change, Condition, Entry, Lifetime, Outcome, Question, Reply, Step};
+use leasehold_store::kv::{Action, Change, Condition, Entry, Lifetime, Outcome, Query, Reply, Step};
 use leasehold_transport::Role;
 use percent_encoding::percent_decode_str;
 use spec::{Slot, Span};
@@ -112,7 +112,7 @@ impl Store {
     }
 
     async fn read(&self, key: &[u8], action: Action, deadline: Instant) -> Result<Option<Entry>, Answer> {
-        let asked = self.groups.ask(Question::Read(vec![Step::new(key, action)]));
+        let asked = self.groups.ask(Query::Read(vec![Step::new(key, action)]));
         let reply = self.await_group(key, asked, deadline, UNCHANGED).await?;
         Ok(match outcomes(reply)? {
             [Outcome::Found(entry)] => Some(entry),

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use leasehold_engine::support::error::{Error, ErrorKind};
 use leasehold_store::kv::router::{Groups, Moment, Router};
-use leasehold_store::kv::{Action, Change, Dialect, Question, Reply, Step};
+use leasehold_store::kv::{Action, Change, Dialect, Query, Reply, Step};
 use spec::shard::GroupId;
 use spec::{Membership, ServerId, ServerSet};
 use tokio::sync::Semaphore;
@@ -204,7 +204,7 @@ impl Candidate for Backend {
 fn keys_of(request: &Request) -> impl Iterator<Item = &Vec<u8>> {
     let (guards, steps) = match request {
         Request::Update(Change::Transaction { guards, steps }) => (&guards[..], &steps[..]),
-        Request::Query(Question::Read(steps)) => (&[][..], &steps[..]),
+        Request::Query(Query::Read(steps)) => (&[][..], &steps[..]),
         _ => (&[][..], &[][..]),
     };
     guards.iter().map(|guard| &guard.key).chain(steps.iter().map(|step| &step.key))

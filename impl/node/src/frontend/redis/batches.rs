@@ -11,7 +11,7 @@ use std::time::Duration;
 use leasehold_engine::host::{Applied, NodeError};
 use leasehold_engine::support::error::{Error, ErrorKind};
 use leasehold_store::kv::router::{Groups, MOVED, OVER_QUOTA, Router};
-use leasehold_store::kv::{Change, Question, Reply, STEPS_MAX, Step};
+use leasehold_store::kv::{Change, Query, Reply, STEPS_MAX, Step};
 use spec::shard::GroupId;
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::timeout;
@@ -184,7 +184,7 @@ impl Batches {
         let together = if route.is_update {
             Request::Update(Change::steps(steps))
         } else {
-            Request::Query(Question::Read(steps))
+            Request::Query(Query::Read(steps))
         };
         // The caller may have gone, in every case below.
         let answer = send(&self.impatient.clone().confined_to(route.groups.clone()), together).await;
@@ -259,7 +259,7 @@ async fn send(store: &Router<impl Groups>, request: Request) -> Answer {
     match request {
         Request::Update(change) => store.change(change).await.map(|(_, reply)| reply),
         // The node retries until it gets a response, but no client waits that long.
-        Request::Query(question) => timeout(ANSWER_TIMEOUT + store.reach().extra_wait(), store.ask(question))
+        Request::Query(query) => timeout(ANSWER_TIMEOUT + store.reach().extra_wait(), store.ask(query))
             .await
             .unwrap_or_else(|_| Err(NodeError::Busy.into())),
     }
@@ -269,7 +269,7 @@ async fn send(store: &Router<impl Groups>, request: Request) -> Answer {
 fn steps_of(request: &Request) -> &[Step] {
     match request {
         Request::Update(Change::Transaction { guards, steps }) if guards.is_empty() => steps,
-        Request::Query(Question::Read(steps)) => steps,
+        Request::Query(Query::Read(steps)) => steps,
         _ => &[],
     }
 }
@@ -283,12 +283,12 @@ impl Groups for Impatient {
         Groups::propose(&self.0, group, change)
     }
 
-    fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>> {
-        Groups::read(&self.0, group, question)
+    fn read(&self, group: GroupId, query: Vec<u8>) -> Pending<Vec<u8>> {
+        Groups::read(&self.0, group, query)
     }
 
-    fn read_any(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>> {
-        self.0.read_any(group, question)
+    fn read_any(&self, group: GroupId, query: Vec<u8>) -> Pending<Vec<u8>> {
+        self.0.read_any(group, query)
     }
 
     async fn pause(&self, length: Duration) {

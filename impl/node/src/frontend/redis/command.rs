@@ -24,7 +24,7 @@ pub(super) enum Command {
     Ping(Option<Vec<u8>>),
     Login(Login),
     Client(ClientCommand),
-    Sentinel(sentinel::Question),
+    Sentinel(sentinel::Query),
     Subscription(Subscription),
     Multi,
     Exec,
@@ -113,7 +113,7 @@ fn of_name(name: &'static str, mut words: Arguments) -> Result<Command, Failure>
         "client" => Command::Client(ClientCommand::parse(words)?),
         "reset" => Command::Reset,
         "quit" => Command::Quit,
-        "sentinel" => Command::Sentinel(sentinel::Question::parse(words)?),
+        "sentinel" => Command::Sentinel(sentinel::Query::parse(words)?),
         "subscribe" | "psubscribe" | "unsubscribe" | "punsubscribe" => {
             Command::Subscription(Subscription::parse(name, words)?)
         }

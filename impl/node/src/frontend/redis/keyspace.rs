@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use leasehold_store::kv::{Action, Change, Entry, Question, Reply, Step};
+use leasehold_store::kv::{Action, Change, Entry, Query, Reply, Step};
 
 use super::client::Client;
 use super::cursors::Cursors;
@@ -22,7 +22,7 @@ const FLUSHED_KEYS_MAX: u32 = 1024;
 /// Asks for keys that may match a pattern.
 fn page(pattern: &[u8], after: Option<Vec<u8>>, max: u32) -> (Request, OnConflict) {
     let prefix = pattern::prefix(pattern).to_vec();
-    (Request::Query(Question::Scan { prefix, after, max, values: false }), OnConflict::Wait)
+    (Request::Query(Query::Scan { prefix, after, max, values: false }), OnConflict::Wait)
 }
 
 /// The key after which the next page begins; none if this is the last.
@@ -106,7 +106,7 @@ impl Job for ScanPage {
     }
 }
 
-/// A question about the whole store.
+/// A query about the whole store.
 #[derive(Debug)]
 pub(super) enum Survey {
     /// KEYS, with its pattern.

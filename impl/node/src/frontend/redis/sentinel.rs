@@ -20,7 +20,7 @@ const MASTER_NAME: &str = "leasehold";
 
 /// A subcommand of SENTINEL.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Question {
+pub(super) enum Query {
     Address,
     Master,
     Masters,
@@ -28,10 +28,10 @@ pub(super) enum Question {
     Sentinels,
 }
 
-impl Question {
+impl Query {
     pub(super) fn parse(mut words: Arguments) -> Result<Self, Failure> {
         let subcommand = words.remove(0).to_ascii_lowercase();
-        let question = match subcommand.as_slice() {
+        let query = match subcommand.as_slice() {
             b"get-master-addr-by-name" => Self::Address,
             b"master" => Self::Master,
             b"masters" => return take(words, "sentinel|masters").map(|[]| Self::Masters),
@@ -46,7 +46,7 @@ impl Question {
         if name != MASTER_NAME.as_bytes() {
             return Err(format!("ERR No such master with that name: it is called '{MASTER_NAME}'").into());
         }
-        Ok(question)
+        Ok(query)
     }
 }
 
@@ -83,29 +83,29 @@ impl Sentinel {
         self.has_own_port && self.server.declines().is_some()
     }
 
-    pub(super) fn answer(&self, question: Question) -> Frame {
+    pub(super) fn answer(&self, query: Query) -> Frame {
         // The others' own ports are not known, and a client of this one has no use for those of the store.
         let others = if self.has_own_port { BTreeMap::new() } else { self.server.others() };
         let master = |flags| {
             let more = [("num-other-sentinels", others.len().to_string()), ("num-slaves", "0".into())];
             map(describe(MASTER_NAME.into(), &self.own, flags).into_iter().chain(more))
         };
-        match (question, self.server.declines()) {
-            (Question::Replicas, _) => array(Vec::new()),
-            (Question::Sentinels, _) => array(
+        match (query, self.server.declines()) {
+            (Query::Replicas, _) => array(Vec::new()),
+            (Query::Sentinels, _) => array(
                 others
                     .values()
                     .map(|peer| map(describe(format!("{}:{}", peer.host, peer.port), peer, "sentinel")))
                     .collect(),
             ),
-            (Question::Address, None) => {
+            (Query::Address, None) => {
                 array(vec![bulk(self.own.host.clone()), bulk(self.own.port.to_string())])
             }
-            (Question::Master, None) => master("master"),
-            (Question::Masters, None) => array(vec![master("master")]),
+            (Query::Master, None) => master("master"),
+            (Query::Masters, None) => array(vec![master("master")]),
             // To make it ask the next server, redis-py needs this flag, and node-redis an error.
-            (Question::Masters, Some(_)) => array(vec![master("s_down,master")]),
-            (Question::Address | Question::Master, Some(why)) => {
+            (Query::Masters, Some(_)) => array(vec![master("s_down,master")]),
+            (Query::Address | Query::Master, Some(why)) => {
                 error(&format!("CLUSTERDOWN this server {why}. Ask another"))
             }
         }

@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use leasehold_store::kv::{Action, Change, Condition, Guard, Outcome, Question, Step};
+use leasehold_store::kv::{Action, Change, Condition, Guard, Outcome, Query, Step};
 
 use super::resp::{Arguments, Frame, count, parse_integer};
 
@@ -15,13 +15,13 @@ pub enum Request {
     /// An update to propose.
     Update(Change),
     /// A read-only query.
-    Query(Question),
+    Query(Query),
 }
 
 /// One request for these steps: a query if that will do.
 pub(super) fn request(guards: Vec<Guard>, steps: Vec<Step>) -> Request {
     if guards.is_empty() && steps.iter().all(Step::only_reads) {
-        Request::Query(Question::Read(steps))
+        Request::Query(Query::Read(steps))
     } else {
         Request::Update(Change::Transaction { guards, steps })
     }

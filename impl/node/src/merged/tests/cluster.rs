@@ -184,7 +184,7 @@ impl Cluster {
         }
     }
 
-    pub(super) fn checkpoints(&self) -> usize {
+    pub(super) fn shared_snapshots(&self) -> usize {
         self.log
             .iter()
             .filter(|(_, it)| matches!(decode(&it.0), Some(Entry::Part { is_last: true, .. })))

@@ -19,31 +19,33 @@ fn the_wrong_one_of_three_halts_and_is_right_again_after_a_start() {
             Entry::Part { upload, .. } if upload.position.applied < 40 => Some(upload.server.0),
             _ => None,
         });
-        assert!(writers.all(|it| it != wrong), "no part of its checkpoint has left it");
+        assert!(writers.all(|it| it != wrong), "no part of its shared snapshot has left it");
     }
 }
 
 #[test]
-fn none_halts_and_no_checkpoint_is_written_if_all_differ() {
+fn none_halts_and_no_shared_snapshot_is_written_if_all_differ() {
     let mut cluster = Cluster::of(3);
     (0..).zip(&cluster.machines).for_each(|(count, machine)| machine.count.set(count));
     cluster.add(20);
     assert_eq!(
-        (cluster.halted.len(), cluster.checkpoints(), cluster.alarms.contains("differ")),
+        (cluster.halted.len(), cluster.shared_snapshots(), cluster.alarms.contains("differ")),
         (0, 0, true)
     );
 }
 
 #[test]
-fn a_disputed_checkpoint_waits_for_the_third_executor_however_long() {
+fn a_disputed_shared_snapshot_waits_for_the_third_executor_however_long() {
     let mut cluster = Cluster::of(3);
     cluster.layers[2] = None;
     cluster.machines[0].count.set(1_000);
     (0..3).for_each(|_| cluster.add(400));
-    assert!(cluster.checkpoints() == 0 && cluster.halted.is_empty() && cluster.alarms.contains("differ"));
+    assert!(
+        cluster.shared_snapshots() == 0 && cluster.halted.is_empty() && cluster.alarms.contains("differ")
+    );
     cluster.start(2, Some(Counter::default()));
     cluster.run(5);
-    assert_eq!((cluster.checkpoints(), cluster.counts()[2], cluster.halted), (1, 1_200, vec![0]));
+    assert_eq!((cluster.shared_snapshots(), cluster.counts()[2], cluster.halted), (1, 1_200, vec![0]));
 }
 
 #[test]
@@ -51,26 +53,26 @@ fn two_executors_that_differ_wait_until_a_restart_has_made_them_agree() {
     let mut cluster = Cluster::of(2);
     cluster.machines[0].count.set(1_000);
     cluster.add(20);
-    assert_eq!((cluster.halted.len(), cluster.checkpoints()), (0, 0));
+    assert_eq!((cluster.halted.len(), cluster.shared_snapshots()), (0, 0));
     for server in [1, 0] {
         cluster.start(server, Some(Counter::default()));
         cluster.run(5);
     }
-    assert_eq!((cluster.halted.len(), cluster.checkpoints(), cluster.counts()), (0, 1, [20, 20, 0]));
+    assert_eq!((cluster.halted.len(), cluster.shared_snapshots(), cluster.counts()), (0, 1, [20, 20, 0]));
 }
 
 #[test]
 fn an_only_executor_waits_for_nobody_and_one_whose_peer_is_gone_for_a_bounded_size() {
     let mut cluster = Cluster::of(1);
     cluster.add(20);
-    assert_eq!((cluster.checkpoints(), &*cluster.alarms), (1, ""));
+    assert_eq!((cluster.shared_snapshots(), &*cluster.alarms), (1, ""));
 
     let mut cluster = Cluster::of(2);
     cluster.layers[1] = None;
     (0..5).for_each(|_| cluster.add(20));
-    assert_eq!(cluster.checkpoints(), 0);
+    assert_eq!(cluster.shared_snapshots(), 0);
     cluster.add(400);
-    assert!(cluster.checkpoints() == 1 && cluster.alarms.contains("used all the same"));
+    assert!(cluster.shared_snapshots() == 1 && cluster.alarms.contains("used all the same"));
 }
 
 #[test]
@@ -85,7 +87,7 @@ fn an_upgrade_halts_nobody_and_the_new_version_is_compared_again() {
             cluster.add(2);
         }
         cluster.add(20);
-        assert_eq!((cluster.counts(), cluster.checkpoints()), ([48; 3], 2));
+        assert_eq!((cluster.counts(), cluster.shared_snapshots()), ([48; 3], 2));
         assert!(
             cluster.alarms.starts_with("a majority runs version 1")
                 && cluster.alarms.ends_with("the upgrade")
@@ -123,7 +125,7 @@ fn a_note_keeps_its_format_and_does_to_a_group_what_it_does_in_the_release_befor
 }
 
 #[test]
-fn an_executor_that_misses_a_verdict_because_it_is_trimmed_takes_the_checkpoint() {
+fn an_executor_that_misses_a_verdict_because_it_is_trimmed_takes_the_shared_snapshot() {
     let mut cluster = Cluster::of(3);
     cluster.machines[1].count.set(1_000);
     cluster.order(6);
@@ -131,13 +133,13 @@ fn an_executor_that_misses_a_verdict_because_it_is_trimmed_takes_the_checkpoint(
     assert_eq!(cluster.counts(), [6, 1_006, 6]);
     let (paused, seen) = (cluster.layers[1].take(), cluster.log.len());
     cluster.run(5);
-    cluster.choose(0, &encode(&Entry::CheckpointWanted).into());
+    cluster.choose(0, &encode(&Entry::SnapshotWanted).into());
     cluster.run(5);
-    let checkpoints = cluster.checkpoints();
+    let shared_snapshots = cluster.shared_snapshots();
     cluster.layers[1] = paused;
     for (slot, (group, entry)) in (1..).zip(&cluster.log).skip(seen) {
         cluster.layers[1].as_ref().unwrap().machine(*group).apply(Slot(slot), &entry.0);
     }
     cluster.run(5);
-    assert_eq!((checkpoints, cluster.counts(), cluster.halted), (1, [6; 3], vec![]));
+    assert_eq!((shared_snapshots, cluster.counts(), cluster.halted), (1, [6; 3], vec![]));
 }

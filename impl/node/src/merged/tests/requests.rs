@@ -44,7 +44,7 @@ fn an_idle_cluster_writes_nothing_and_still_replaces_a_dead_primary() {
 }
 
 #[test]
-fn a_slow_snapshot_is_named_holds_up_nobody_and_becomes_a_checkpoint() {
+fn a_slow_snapshot_is_named_holds_up_nobody_and_becomes_a_shared_snapshot() {
     let mut cluster = Cluster::of(3);
     cluster.order(12);
     let layer = cluster.layers[0].as_mut().unwrap();
@@ -54,16 +54,16 @@ fn a_slow_snapshot_is_named_holds_up_nobody_and_becomes_a_checkpoint() {
     layer.coordinate(&mut cluster.consensus, &mut |job| job()).unwrap();
     let mut snapshot = layer.lend().unwrap();
     (0..3).for_each(|_| cluster.add(3));
-    assert_eq!((cluster.counts(), cluster.checkpoints()), ([12, 21, 21], 0));
+    assert_eq!((cluster.counts(), cluster.shared_snapshots()), ([12, 21, 21], 0));
     assert!(cluster.alarms.contains("`snapshot`"), "{}", cluster.alarms);
     snapshot.run(&|| true);
     cluster.layer(0).take_back(snapshot);
     cluster.run(2);
-    assert_eq!((cluster.checkpoints(), cluster.machines[1].times.get()), (1, 0));
+    assert_eq!((cluster.shared_snapshots(), cluster.machines[1].times.get()), (1, 0));
 }
 
 #[test]
-fn another_executor_writes_the_checkpoint_if_the_primary_hangs_in_snapshot() {
+fn another_executor_writes_the_shared_snapshot_if_the_primary_hangs_in_snapshot() {
     let mut cluster = Cluster::of(3);
     cluster.order(12);
     let layer = cluster.layers[0].as_mut().unwrap();
@@ -73,7 +73,7 @@ fn another_executor_writes_the_checkpoint_if_the_primary_hangs_in_snapshot() {
     layer.coordinate(&mut cluster.consensus, &mut |job| job()).unwrap();
     let _hung = layer.lend().unwrap();
     cluster.run(25);
-    assert_eq!(cluster.checkpoints(), 1);
+    assert_eq!(cluster.shared_snapshots(), 1);
 }
 
 #[test]
@@ -152,7 +152,7 @@ fn a_backup_has_all_that_is_ordered_and_founds_a_cluster_whose_first_read_sees_i
 }
 
 #[test]
-fn a_salvage_skips_open_turns_and_fails_without_the_checkpoint() {
+fn a_salvage_skips_open_turns_and_fails_without_the_shared_snapshot() {
     let mut cluster = Cluster::of(3);
     cluster.add(20);
     (0..3).for_each(|_| cluster.order(1));

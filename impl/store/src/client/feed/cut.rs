@@ -18,7 +18,7 @@ use crate::client::store::Frozen;
 use crate::client::{span, unexpected};
 use crate::kv::effect::Applied;
 use crate::kv::router::Groups;
-use crate::kv::{Question, Reply};
+use crate::kv::{Query, Reply};
 
 /// A client that cannot freeze goes on for its timeout too, because it can only wait for a gap between the writes.
 const ATTEMPTS: u32 = 20;
@@ -153,7 +153,7 @@ async fn pass_start<E: From<Error>>(
 pub(super) async fn prepared(merge: &Merge) -> Result<BTreeSet<TransactionId>, Error> {
     let mut all = BTreeSet::new();
     for group in merge.slots().into_keys() {
-        match ask(&merge.client().in_group(group), &Question::Unfinished).await {
+        match ask(&merge.client().in_group(group), &Query::Unfinished).await {
             Ok((_, Reply::Unfinished { prepared, .. })) => all.extend(prepared.into_iter().map(|(id, _)| id)),
             Err(error) if error.kind() == ErrorKind::Removed => {}
             other => return Err(other.err().unwrap_or_else(unexpected)),

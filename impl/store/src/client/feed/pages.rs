@@ -10,7 +10,7 @@ use spec::shard::GroupId;
 use spec::{LocalTime, Slot, Span};
 
 use crate::client::Client;
-use crate::kv::feed::{Answer, Query};
+use crate::kv::feed::{Answer, FeedQuery};
 use crate::pending::Pending;
 
 /// How many pages are asked for at once. The most is below a client's limit of requests.
@@ -49,7 +49,8 @@ pub(super) struct Pages<'a> {
 
 impl<'a> Pages<'a> {
     pub(super) fn new(client: &'a Client, prefix: &'a [u8], groups: impl Iterator<Item = GroupId>) -> Self {
-        let more = |group| Some(client.in_group(group).read(Query::Bounds { prefix, after: None }.encode()));
+        let more =
+            |group| Some(client.in_group(group).read(FeedQuery::Bounds { prefix, after: None }.encode()));
         let rests = groups
             .map(|group| (group, Rest { after: None, bounds: VecDeque::new(), more: more(group) }))
             .collect();
@@ -67,7 +68,8 @@ impl<'a> Pages<'a> {
                 match more.await.map(|answer| Answer::decode(&answer)) {
                     Ok(Some(Answer::Bounds { keys, more })) => {
                         rest.bounds.extend(keys.into_iter().map(|key| key.0));
-                        let query = Query::Bounds { prefix, after: rest.bounds.back().map(Vec::as_slice) };
+                        let query =
+                            FeedQuery::Bounds { prefix, after: rest.bounds.back().map(Vec::as_slice) };
                         rest.more = more.then(|| client.read(query.encode()));
                     }
                     Err(error) if error.kind() != ErrorKind::Removed => return Err(error),
@@ -95,7 +97,7 @@ impl<'a> Pages<'a> {
     }
 
     fn range(&self, group: GroupId, after: Option<&[u8]>, last: Bound, at: LocalTime) -> Asked {
-        let query = Query::Range { prefix: self.prefix, after, last: last.as_deref() };
+        let query = FeedQuery::Range { prefix: self.prefix, after, last: last.as_deref() };
         Asked { answer: self.client.in_group(group).read_as_of(query.encode()), group, last, at }
     }
 

@@ -12,7 +12,7 @@ use super::error::FeedError;
 use super::group::{FOUNDED, GroupFeed};
 use crate::client::{Client, ClientError};
 use crate::kv::effect::Regroup;
-use crate::kv::{Question, Reply, partitions};
+use crate::kv::{Query, Reply, partitions};
 
 /// A slot for each of some groups.
 pub(super) type Slots = BTreeMap<GroupId, Slot>;
@@ -78,7 +78,7 @@ pub(super) struct Position {
 impl Start {
     /// Finds out which groups the slots belong to, and checks them.
     pub(super) async fn resolve(&self, client: &Client) -> Result<Position, Error> {
-        let (as_of, reply) = ask(&client.in_group(DIRECTORY), &Question::Directory).await?;
+        let (as_of, reply) = ask(&client.in_group(DIRECTORY), &Query::Directory).await?;
         let Reply::Directory { initial_groups, groups: ever, moved, removed, version, .. } = reply else {
             return Err(ClientError::Unexpected.into());
         };
@@ -209,7 +209,7 @@ async fn ask_last_slots(
     client: &Client,
     groups: impl IntoIterator<Item = GroupId>,
 ) -> Vec<(GroupId, Result<Last, Error>)> {
-    let ask = |group| (group, client.in_group(group).read_as_of(Question::Read(Vec::new()).encode()));
+    let ask = |group| (group, client.in_group(group).read_as_of(Query::Read(Vec::new()).encode()));
     let mut slots = Vec::new();
     for (group, answer) in groups.into_iter().map(ask).collect::<Vec<_>>() {
         match answer.await {
@@ -223,8 +223,8 @@ async fn ask_last_slots(
 }
 
 /// Asks a group's leader. Returns the reply, and the slot that it reflects.
-pub(super) async fn ask(client: &Client, question: &Question) -> Result<(Slot, Reply), Error> {
-    let (as_of, reply) = client.read_as_of(question.encode()).await?;
+pub(super) async fn ask(client: &Client, query: &Query) -> Result<(Slot, Reply), Error> {
+    let (as_of, reply) = client.read_as_of(query.encode()).await?;
     Ok((as_of, Reply::decode(&reply).map_err(|_| ClientError::Unexpected)?))
 }
 

@@ -11,7 +11,7 @@ use super::commit::Prepared;
 use super::{Directory, Groups, REMOVED, Router, TIMEOUT};
 use crate::kv::control::{Control, Inquiry, Report};
 use crate::kv::transaction::AHEAD_MAX;
-use crate::kv::{Change, Prepare, Question, Reply, Usage};
+use crate::kv::{Change, Prepare, Query, Reply, Usage};
 
 impl<G: Groups> Router<G> {
     /// The size and quota of each group. One without partitions is left out if it does not answer.
@@ -30,7 +30,7 @@ impl<G: Groups> Router<G> {
 
     /// None if the group was removed.
     pub(super) async fn report(&self, group: GroupId) -> Result<Option<Report>, Error> {
-        match self.question(group, Inquiry::Report.encode()).await? {
+        match self.query(group, Inquiry::Report.encode()).await? {
             REMOVED => Ok(None),
             reply => Report::of(&reply).map(Some).ok_or_else(G::unexpected),
         }
@@ -128,7 +128,7 @@ impl<G: Groups> Router<G> {
                 break;
             }
         }
-        match self.question(group, Question::Directory.encode()).await? {
+        match self.query(group, Query::Directory.encode()).await? {
             Reply::Directory { version, .. } => self.regroup(Change::Remove { group, last: version }).await,
             REMOVED => Ok(true),
             _ => Err(G::unexpected()),

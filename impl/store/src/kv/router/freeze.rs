@@ -13,7 +13,7 @@ use spec::shard::{GroupId, TransactionId};
 
 use super::{Groups, PAUSE, REMOVED, Router, TIMEOUT};
 use crate::kv::holds::Hold;
-use crate::kv::{Change, Prepare, Question, Reply};
+use crate::kv::{Change, Prepare, Query, Reply};
 use crate::pending::join_all;
 
 type Slots = BTreeMap<GroupId, Slot>;
@@ -95,7 +95,7 @@ impl<G: Groups> Router<G> {
                 _ => return Err(G::unexpected()),
             };
             if let Some(hold) = hold
-                && self.question(group, Question::Decision(hold).encode()).await? != Reply::Decided(None)
+                && self.query(group, Query::Decision(hold).encode()).await? != Reply::Decided(None)
             {
                 return Ok(None);
             }

@@ -1,11 +1,11 @@
 //! Reads across groups, without locks.
 //!
 //! The reader reads every group, and then asks each whether what it read has changed since. If nothing has, the readings all held
-//! at once, between the two rounds. A group refuses both questions while a prepared transaction is about the subject, so no
+//! at once, between the two rounds. A group refuses both queries while a prepared transaction is about the subject, so no
 //! transaction is seen in part.
 //!
 //! A group in which something has changed answers with a new reading. If it is the only one, the next round need not ask it: its
-//! reading lies between two questions to each other group. So one busy group never keeps a read from ending.
+//! reading lies between two queries to each other group. So one busy group never keeps a read from ending.
 //!
 //! Two can, because nothing tells the reader in which order their writes happened. So after a few rounds it asks the busy groups
 //! for a [hold](crate::kv::holds), and goes on as before. `model groups` checks the protocol.
@@ -61,7 +61,7 @@ pub type Moment<T> = Result<T, Unsteady>;
 /// How a read of several groups has ended.
 pub(super) enum Collected {
     Simultaneous(BTreeMap<GroupId, Reading>),
-    /// A group has denied it, or does not know the question.
+    /// A group has denied it, or does not know the query.
     Refused(GroupId, Reply),
     Busy,
 }

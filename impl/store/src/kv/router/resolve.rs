@@ -12,7 +12,7 @@ use spec::shard::{DIRECTORY, GroupId, TransactionId};
 
 use super::{Groups, PAUSE, PAUSE_MAX, REMOVED, Router, TIMEOUT};
 use crate::kv::control::Inquiry;
-use crate::kv::{Action, Change, Question, Reply, Step};
+use crate::kv::{Action, Change, Query, Reply, Step};
 use crate::pending::join_all;
 
 /// Most transactions end sooner, and nobody needs to ask how far they are.
@@ -39,10 +39,10 @@ impl<G: Groups> Router<G> {
         let extra = self.groups.extra_wait().min(self.groups.timeout() / 2);
         let (mut look_at, mut latest_part, mut pause) = (*waited + FIRST_LOOK, None, PAUSE);
         loop {
-            // Only pauses count as waiting, so they must not be much shorter than the questions between them.
+            // Only pauses count as waiting, so they must not be much shorter than the queries between them.
             self.rest(pause + extra / LOOKS_IN_EXTRA_WAIT, waited).await?;
             pause = (2 * pause).min(PAUSE_MAX);
-            let decided = self.question(id.coordinator, Question::Decision(id.slot).encode()).await?;
+            let decided = self.query(id.coordinator, Query::Decision(id.slot).encode()).await?;
             match if decided == REMOVED { Reply::Decided(Some(false)) } else { decided } {
                 Reply::Decided(Some(_)) if group == id.coordinator => return Ok(()),
                 // A read-only client cannot end it, and waits for someone else to.
@@ -83,7 +83,7 @@ impl<G: Groups> Router<G> {
         &self,
         group: GroupId,
     ) -> Result<Option<Vec<(TransactionId, Slot)>>, Error> {
-        let Reply::Found(found) = self.question(group, Inquiry::Moves.encode()).await? else {
+        let Reply::Found(found) = self.query(group, Inquiry::Moves.encode()).await? else {
             return Ok(None);
         };
         postcard::from_bytes(&found).map(Some).map_err(|_| G::unexpected())
@@ -96,7 +96,7 @@ impl<G: Groups> Router<G> {
             looks.entry(self.group_of(&key)).or_default().push(Step::new(key, Action::Look));
         }
         for (group, looks) in looks {
-            match self.question(group, Question::Read(looks).encode()).await? {
+            match self.query(group, Query::Read(looks).encode()).await? {
                 Reply::Locked { id, .. } if id.coordinator != group => return Ok(Some(id.coordinator)),
                 _ => {}
             }
@@ -169,7 +169,7 @@ impl<G: Groups> Router<G> {
     }
 
     pub(super) async fn unfinished(&self, group: GroupId) -> Result<Unfinished, Error> {
-        match self.question(group, Question::Unfinished.encode()).await? {
+        match self.query(group, Query::Unfinished.encode()).await? {
             Reply::Unfinished { prepared, committed } => Ok((prepared, committed)),
             REMOVED => Ok(Unfinished::default()),
             _ => Err(G::unexpected()),

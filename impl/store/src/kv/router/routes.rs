@@ -10,10 +10,10 @@ use spec::shard::{DIRECTORY, GroupId};
 use super::directory::Directory;
 use super::{Groups, Router, decode};
 use crate::kv::control::{Inquiry, Subject};
-use crate::kv::{Change, Question, Reply, Step, partitions};
+use crate::kv::{Change, Query, Reply, Step, partitions};
 
 impl<G> Router<G> {
-    /// Takes a reply of the first group to [`Question::Directory`]. Returns whether it was newer; none if it is no directory.
+    /// Takes a reply of the first group to [`Query::Directory`]. Returns whether it was newer; none if it is no directory.
     pub(crate) fn adopt(&self, reply: Reply) -> Option<bool> {
         if reply == Reply::Malformed {
             return Some(false); // From a release whose partitions never move.
@@ -39,12 +39,12 @@ impl<G> Router<G> {
     pub(crate) fn is_query_misrouted(&self, group: GroupId, query: &[u8]) -> bool {
         let is_elsewhere = |step: &Step| self.group_of(&step.key) != group;
         match (postcard::from_bytes(query), Inquiry::decode(query)) {
-            (Ok(Question::Get { key }), _) => self.group_of(&key) != group,
-            (Ok(Question::Read(steps)), _)
+            (Ok(Query::Get { key }), _) => self.group_of(&key) != group,
+            (Ok(Query::Read(steps)), _)
             | (_, Some(Inquiry::Observe { subject: Subject::Steps(steps), .. })) => {
                 steps.iter().any(is_elsewhere)
             }
-            (Ok(Question::Scan { .. }), _) | (_, Some(Inquiry::Observe { .. })) => {
+            (Ok(Query::Scan { .. }), _) | (_, Some(Inquiry::Observe { .. })) => {
                 !self.owners().contains(&group)
             }
             _ => false,
@@ -55,12 +55,12 @@ impl<G> Router<G> {
 impl<G: Groups> Router<G> {
     /// Refreshes the directory by a linearizable read. Returns whether it changed.
     pub async fn learn(&self) -> Result<bool, Error> {
-        self.adopt(self.question(DIRECTORY, Question::Directory.encode()).await?).ok_or_else(G::unexpected)
+        self.adopt(self.query(DIRECTORY, Query::Directory.encode()).await?).ok_or_else(G::unexpected)
     }
 
     /// Refreshes the directory from any replica. Returns whether it changed.
     pub async fn guess(&self) -> Result<bool, Error> {
-        let reply = decode::<G>(self.groups.read_any(DIRECTORY, Question::Directory.encode()).await)?;
+        let reply = decode::<G>(self.groups.read_any(DIRECTORY, Query::Directory.encode()).await)?;
         self.adopt(reply).ok_or_else(G::unexpected)
     }
 
@@ -91,7 +91,7 @@ impl<G: Groups> Router<G> {
 
     /// What one group knows: exactly which partitions it has, and where it has sent others.
     pub(super) async fn directory_of(&self, group: GroupId) -> Result<Option<Directory>, Error> {
-        Ok(Directory::of(self.question(group, Question::Directory.encode()).await?))
+        Ok(Directory::of(self.query(group, Query::Directory.encode()).await?))
     }
 
     /// Gets a later directory than the one of `version`, which was found wrong. Returns false if there is none yet.

@@ -8,7 +8,7 @@ use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId};
 
 use super::{Groups, PAUSE, REMOVED, Router, decode};
-use crate::kv::{Entry, Question, Reply, partitions};
+use crate::kv::{Entry, Query, Reply, partitions};
 use crate::pending::join_all;
 
 /// A request for a page of at most `max` keys with a prefix, after a given key, with or without values.
@@ -53,9 +53,9 @@ impl<G: Groups> Router<G> {
     /// Like [`Self::scan`], but the page keeps the expired keys at which groups have ended their pages.
     async fn scan_once(&self, scan: &Scan) -> Result<Page, Error> {
         let mut waited = Duration::ZERO;
-        let question = || {
+        let query = || {
             let Scan { prefix, after, max, values } = scan.clone();
-            Question::Scan { prefix, after, max, values }.encode()
+            Query::Scan { prefix, after, max, values }.encode()
         };
         'anew: loop {
             let (version, groups) = self.read_directory(|directory| (directory.version, directory.owners()));
@@ -70,7 +70,7 @@ impl<G: Groups> Router<G> {
                 }
             }
             let asked: Vec<_> =
-                groups.iter().map(|&group| (group, self.groups.read(group, question()))).collect();
+                groups.iter().map(|&group| (group, self.groups.read(group, query()))).collect();
             let (mut found, mut end, mut total) = (BTreeMap::new(), None::<Vec<u8>>, 0);
             for (group, answer) in asked {
                 let mut reply = decode::<G>(answer.await)?;
@@ -78,7 +78,7 @@ impl<G: Groups> Router<G> {
                     if reply == REMOVED {
                         continue 'anew;
                     }
-                    reply = self.question(group, question()).await?;
+                    reply = self.query(group, query()).await?;
                 }
                 let Reply::Scanned { entries, more, total: held } = reply else {
                     return Err(G::unexpected());

@@ -67,10 +67,9 @@ impl Groups for Stores {
         Pending::begin(async { Ok(applied) })
     }
 
-    fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>> {
-        let admitted =
-            self.admit(group, false, question.len().saturating_sub(allowance::of_query(&question)));
-        let answer = admitted.map(|()| self.0.lock().unwrap()[usize::from(group)].0.query(&question));
+    fn read(&self, group: GroupId, query: Vec<u8>) -> Pending<Vec<u8>> {
+        let admitted = self.admit(group, false, query.len().saturating_sub(allowance::of_query(&query)));
+        let answer = admitted.map(|()| self.0.lock().unwrap()[usize::from(group)].0.query(&query));
         Pending::begin(async { answer })
     }
 

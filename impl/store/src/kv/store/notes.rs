@@ -6,7 +6,7 @@ use leasehold_engine::state_machine::AppliedLog;
 use spec::Slot;
 
 use super::{ENTRY_BYTES, Store};
-use crate::kv::feed::{ANSWER_BYTES, Answer, BOUNDS_MAX, PAGE_BYTES, Query, Shape, effects_from};
+use crate::kv::feed::{ANSWER_BYTES, Answer, BOUNDS_MAX, FeedQuery, PAGE_BYTES, Shape, effects_from};
 use crate::kv::journal::{Note, Origin, Regroup};
 use crate::kv::record::Record;
 use crate::kv::request::{Action, Change, Key, Lifetime, Step};
@@ -102,11 +102,11 @@ impl Store {
     }
 
     pub(super) fn answer_feed(&self, query: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
-        let answer = match Query::decode(query)? {
-            Query::Effects { first, offset } => effects_from(log, first, offset),
-            Query::Page { prefix, after } => self.records_after(prefix, after, None, log.last()),
-            Query::Range { prefix, after, last } => self.records_after(prefix, after, last, log.last()),
-            Query::Bounds { prefix, after } => self.bounds(prefix, after),
+        let answer = match FeedQuery::decode(query)? {
+            FeedQuery::Effects { first, offset } => effects_from(log, first, offset),
+            FeedQuery::Page { prefix, after } => self.records_after(prefix, after, None, log.last()),
+            FeedQuery::Range { prefix, after, last } => self.records_after(prefix, after, last, log.last()),
+            FeedQuery::Bounds { prefix, after } => self.bounds(prefix, after),
         };
         Some(answer.encode())
     }

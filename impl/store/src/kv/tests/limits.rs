@@ -129,7 +129,7 @@ fn a_key_is_gone_on_time_however_many_expire_before_it() {
     assert!(store.records.get(b"lock").is_some(), "its turn has not come");
     assert_eq!(get(&store, "lock"), Reply::NotFound);
     assert_eq!(
-        ask(&store, &Question::List { prefix: "l".into(), after: None }),
+        ask(&store, &Query::List { prefix: "l".into(), after: None }),
         Reply::Listed { entries: Vec::new(), more: false }
     );
     let look = || Step::new("lock", Action::Get);
@@ -206,7 +206,7 @@ fn a_page_passes_over_a_bounded_number_of_keys() {
     for index in 0..SKIPPED_MAX + 9 {
         run(&mut store, 2, &[set(&key(index), "v", Lifetime::Millis(0))]);
     }
-    let scan = Question::Scan { prefix: Vec::new(), after: None, max: 10, values: false };
+    let scan = Query::Scan { prefix: Vec::new(), after: None, max: 10, values: false };
     let of_move = Inquiry::Partitions { partitions: Vec::new(), after: None };
     // In tests a move searches 64 leaves, and keys that arrive in order leave those half full.
     for (query, passed) in

@@ -33,11 +33,11 @@ fn reads(key: &str) -> Vec<Vec<u8>> {
     let (prefix, steps) = (key.as_bytes().to_vec(), vec![Step::new(key, Action::Look)]);
     let observe = |subject| Inquiry::Observe { subject, since: Some(Slot::LAST) }.encode();
     vec![
-        Question::Get { key: key.into() }.encode(),
-        Question::Read(steps.clone()).encode(),
-        Question::Read(vec![Step::new(key, Action::Look).only_if(Condition::Absent)]).encode(),
-        Question::List { prefix: prefix.clone(), after: None }.encode(),
-        Question::Scan { prefix: prefix.clone(), after: None, max: 9, values: false }.encode(),
+        Query::Get { key: key.into() }.encode(),
+        Query::Read(steps.clone()).encode(),
+        Query::Read(vec![Step::new(key, Action::Look).only_if(Condition::Absent)]).encode(),
+        Query::List { prefix: prefix.clone(), after: None }.encode(),
+        Query::Scan { prefix: prefix.clone(), after: None, max: 9, values: false }.encode(),
         observe(Subject::Steps(steps)),
         observe(Subject::List { prefix, values: false }),
     ]
@@ -62,9 +62,8 @@ fn no_read_returns_a_key_half_a_second_after_its_end_and_other_keys_stay_readabl
 fn a_page_ends_before_an_overdue_key_and_a_count_waits() {
     let mut store = stalled(true);
     at(&mut store, 45_000);
-    let page = |after: Option<&str>| {
-        ask(&store, &Question::List { prefix: Vec::new(), after: after.map(Into::into) })
-    };
+    let page =
+        |after: Option<&str>| ask(&store, &Query::List { prefix: Vec::new(), after: after.map(Into::into) });
     assert_eq!(page(None), Reply::Listed { entries: vec![("a".into(), "v".into())], more: true });
     assert_eq!(page(Some("a")), Reply::Overdue);
     let count = Inquiry::Observe { subject: Subject::Count, since: None }.encode();

@@ -4,7 +4,7 @@ use super::*;
 use crate::kv::tombstones::TOMBSTONES_MAX;
 
 fn watch(store: &Store, key: &str) -> Change {
-    let reply = ask(store, &Question::Read(vec![Step::new(key, Action::Watch)]));
+    let reply = ask(store, &Query::Read(vec![Step::new(key, Action::Watch)]));
     let Reply::Outcomes(outcomes) = reply else { panic!("{reply:?}") };
     let [Outcome::Absent(revision)] = outcomes[..] else { panic!("{outcomes:?}") };
     let guards = vec![Guard { key: key.into(), condition: Condition::AbsentSince(revision) }];

@@ -6,7 +6,7 @@ use std::thread::{self, JoinHandle, sleep};
 use std::time::{Duration, Instant};
 
 use leasehold::client::{Client, StoreClient};
-use leasehold::kv::{Question, Reply};
+use leasehold::kv::{Query, Reply};
 
 use super::LOOK_EVERY;
 use crate::servers::Servers;
@@ -37,7 +37,7 @@ pub(super) fn begin(servers: &Servers, server: u8, mark: u64) -> std::io::Result
 
 fn has(store: &StoreClient, server: SocketAddr, key: &str, value: &str) -> bool {
     let _ = store.partitions().wait(); // The key may have moved.
-    let get = Question::Get { key: key.into() }.encode();
+    let get = Query::Get { key: key.into() }.encode();
     store.of_key(key.as_bytes()).read_stale(get, Some(server.into())).wait().is_ok_and(|answer| {
         answer.server == server && Reply::decode(&answer.value) == Ok(Reply::Found(value.into()))
     })

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::support::clock::NANOS_PER_MILLI;
 use leasehold_store::kv::{
-    Action, Change, Condition, Guard, Lifetime, Outcome, Prepare, Question, Reply, Step, Store,
+    Action, Change, Condition, Guard, Lifetime, Outcome, Prepare, Query, Reply, Step, Store,
 };
 use spec::Slot;
 use spec::shard::{GroupId, TransactionId};
@@ -295,7 +295,7 @@ impl Reference {
     /// Compares a key with the store that has applied the update, unless it is locked there or belongs to another group.
     /// If the key has expired, `expiry` says how.
     fn compare(&mut self, store: &Store, now: i64, key: &Key, expiry: Expiry) -> Result<(), String> {
-        let read = Question::Read(vec![Step::new(key.clone(), Action::Get)]);
+        let read = Query::Read(vec![Step::new(key.clone(), Action::Get)]);
         let Ok(Reply::Outcomes(outcomes)) = Reply::decode(&store.query(&read.encode())) else {
             return Ok(());
         };

@@ -11,7 +11,7 @@
 //! or mute server, which is not connected to any other.
 //!
 //! Behind several leaders, a majority may have only one executor with a state. The time that its state machine takes is then no
-//! silence: no other server could answer meanwhile. A majority whose executors all wait for a checkpoint does not count, because only
+//! silence: no other server could answer meanwhile. A majority whose executors all wait for a shared snapshot does not count, because only
 //! an executor with a state can write one.
 //!
 //! The voters of a new epoch count only while they can find out that it has begun: a server that is well has learnt that, or a
@@ -138,7 +138,7 @@ impl Silence {
         let is_knowable =
             replicas.any(|replica| replica.epoch().name.0 >= self.epoch) || self.former.iter().any(talks);
         for (majority, since) in &mut self.majorities {
-            let counts = is_knowable && talks(majority) && !(moment.waits_for_checkpoint)(majority);
+            let counts = is_knowable && talks(majority) && !(moment.waits_for_snapshot)(majority);
             *since = if counts { since.or(Some(moment.now)) } else { None };
         }
         let talking = self.majorities.iter().filter_map(|(set, since)| Some(((*since)?, set)));
@@ -156,7 +156,7 @@ pub(crate) struct Moment<'a> {
     pub(crate) first_wait: Option<i64>,
     pub(crate) spares: u8,
     /// Whether all executors among some servers lack a state.
-    pub(crate) waits_for_checkpoint: &'a dyn Fn(&[usize]) -> bool,
+    pub(crate) waits_for_snapshot: &'a dyn Fn(&[usize]) -> bool,
     /// Whether the only executor among some servers is in a call of its state machine.
     pub(crate) waits_for_sole_executor: &'a dyn Fn(&[usize]) -> bool,
 }

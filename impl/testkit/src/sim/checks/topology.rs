@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use leasehold_engine::handlers::Replica;
 use leasehold_engine::state_machine::{Extension, StateMachine};
 use leasehold_engine::wire::members::{InitialEpoch, name};
-use leasehold_store::kv::{Question, Reply, Store};
+use leasehold_store::kv::{Query, Reply, Store};
 use spec::shard::{DIRECTORY, GroupId, Partition};
 use spec::{Epoch, Membership, ServerId, ServerSet, Slot};
 
@@ -69,7 +69,7 @@ impl Topology {
     /// Takes in the directory, after an update that may have changed it.
     pub(crate) fn follow_directory(&mut self, store: &Store, mover: Option<Mover>) {
         let Ok(Reply::Directory { groups, moved, version, closed, removed, .. }) =
-            Reply::decode(&store.query(&Question::Directory.encode()))
+            Reply::decode(&store.query(&Query::Directory.encode()))
         else {
             panic!("the first group does not know the directory");
         };

@@ -41,7 +41,7 @@ use process::Process;
 
 /// Clients and executors have sessions in every group. With room for fewer they would do little but evict each other.
 const SESSIONS_MIN: usize = 200;
-/// Under a steady load, a checkpoint that is due must have trimmed the streams within this time. It may need a new primary.
+/// Under a steady load, a shared snapshot that is due must have trimmed the streams within this time. It may need a new primary.
 const TRIMMED_WITHIN: Span = millis(7_000);
 
 pub struct Merged {
@@ -152,7 +152,7 @@ impl Merged {
             *at = self.now;
         } else if retained_bytes > before && self.now > *at + TRIMMED_WITHIN.0 {
             self.judge.complain(|| {
-                format!("server {server} retains {retained_bytes} bytes, and no checkpoint trims them")
+                format!("server {server} retains {retained_bytes} bytes, and no shared snapshot trims them")
             });
         }
     }
@@ -223,7 +223,7 @@ impl Workload for Merged {
         self.processes[server].as_ref()?.wakes()
     }
 
-    fn waits_for_checkpoint(&self, servers: &[usize]) -> bool {
+    fn waits_for_snapshot(&self, servers: &[usize]) -> bool {
         self.executors(servers).map(Process::has_state).max() == Some(false)
     }
 

@@ -147,8 +147,8 @@ pub trait Workload: Any {
         None
     }
 
-    /// Whether some of these servers are executors, and all of those executors wait for a checkpoint.
-    fn waits_for_checkpoint(&self, _servers: &[usize]) -> bool {
+    /// Whether some of these servers are executors, and all of those executors wait for a shared snapshot.
+    fn waits_for_snapshot(&self, _servers: &[usize]) -> bool {
         false
     }
 

@@ -74,13 +74,13 @@ fn status_names_a_dispute_and_resolve_ends_it_without_a_third_server() {
     }
 }
 
-/// The checkpoint and the log after it give another state than the trusted one.
+/// The shared snapshot and the log after it give another state than the trusted one.
 #[needs::long]
 #[test]
-fn after_resolve_a_discarded_executor_gets_the_trusted_state_and_not_an_earlier_checkpoint() {
+fn after_resolve_a_discarded_executor_gets_the_trusted_state_and_not_an_earlier_shared_snapshot() {
     let mut all = Counters::two_of_three(2, EMPTY, 10);
-    let checkpoints = || (0..2).map(|id| all.knobs[&id].calls("snapshot")).sum::<u64>();
-    all.add_until("a checkpoint is complete", || checkpoints() > 1);
+    let shared_snapshots = || (0..2).map(|id| all.knobs[&id].calls("snapshot")).sum::<u64>();
+    all.add_until("a shared snapshot is complete", || shared_snapshots() > 1);
     all.knobs[&1].error.store(1_000_000, SeqCst);
     let _pending = [0, 1].map(|id| all.nodes[&id].propose(""));
     wait_until("both raise an alarm", || (0..2).all(|id| all.knobs[&id].was_told("differ")));

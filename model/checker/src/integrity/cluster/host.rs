@@ -185,7 +185,7 @@ impl Host {
         }
     }
 
-    /// A snapshot, a checkpoint or a backup of all that the replica has delivered.
+    /// A snapshot or a backup of all that the replica has delivered.
     pub(super) fn freeze(
         &mut self,
         replica: &Replica<u8>,

@@ -142,7 +142,7 @@ impl Peers {
             _ => {
                 let is_history = match packet {
                     Packet::Protocol(message) => brings_history(message),
-                    // A checkpoint stands for the entries of a group's log, or for the offer of that group's snapshot.
+                    // A shared snapshot stands for the entries of a group's log, or for the offer of that group's snapshot.
                     Packet::Snapshot(_) => around.setting.is_merged,
                     _ => false,
                 };

@@ -203,9 +203,9 @@ impl Server {
         process.take_snapshot(&self.machine, &mut self.disk, around);
         if (around.now + 5 * i64::from(self.id.0)) % HEARTBEAT == 0 {
             process.send_heartbeat(around);
-            // A checkpoint is an entry of the log, so no server that follows the log misses it.
+            // A shared snapshot is an entry of the log, so no server that follows the log misses it.
             if let Some((from, image)) =
-                around.checkpoint.clone().filter(|it| it.1.protocol.slot <= process.replica.applied())
+                around.shared_snapshot.clone().filter(|it| it.1.protocol.slot <= process.replica.applied())
             {
                 process.on_snapshot(from, image, &mut self.disk, around);
             }
@@ -304,8 +304,10 @@ impl Process {
         let voters = self.fit.iter().filter(|(_, it)| keeps_up(it.0, it.1)).map(|(&voter, it)| (it.0, voter));
         match handover::decide(
             is_unfit,
-            (waited, HUNG_AFTER),
-            (self.host.applier.position(), history.last()),
+            waited,
+            HUNG_AFTER,
+            self.host.applier.position(),
+            history.last(),
             voters,
         ) {
             Handover::To(voter) => {
@@ -325,7 +327,7 @@ impl Process {
     }
 }
 
-/// Snapshots. In the merged order only the leader takes one, and every server stores that checkpoint.
+/// Snapshots. In the merged order only the leader takes one, and every server stores that snapshot.
 impl Process {
     fn take_snapshot(&mut self, machine: &Machine, disk: &mut Disk, around: &mut Surroundings) {
         let (Some(every), is_merged) = (around.setting.snapshot_slots, around.setting.is_merged) else {
@@ -341,11 +343,11 @@ impl Process {
             if is_merged {
                 around.oracle.tell(
                     Place::At(self.sender.server.0),
-                    format!("server {} writes a checkpoint of slot {slot}", self.sender.server),
+                    format!("server {} writes a shared snapshot of slot {slot}", self.sender.server),
                 );
                 let packet = self.peers.with_claim(Packet::Snapshot(Box::new(image.clone())));
                 around.broadcast(self.sender, &packet);
-                around.checkpoint = Some((self.sender.server, image.clone()));
+                around.shared_snapshot = Some((self.sender.server, image.clone()));
             }
             self.install(image, disk, around);
         }

@@ -28,8 +28,8 @@ pub(super) struct Surroundings {
     pub(super) variant: Variant,
     pub(super) now: i64,
     pub(super) random: Random,
-    /// The latest checkpoint of the merged order, and who wrote it.
-    pub(super) checkpoint: Option<(ServerId, Image)>,
+    /// The latest shared snapshot of the merged order, and who wrote it.
+    pub(super) shared_snapshot: Option<(ServerId, Image)>,
     /// What each tick draws from.
     seed: u64,
     /// A fault has its time as its key, and an update the negative time.
@@ -61,7 +61,7 @@ impl Surroundings {
             setting,
             variant,
             now: 0,
-            checkpoint: None,
+            shared_snapshot: None,
             seed: random.below(usize::MAX) as u64,
             choices,
             random,

@@ -74,7 +74,7 @@ impl Machine {
             ("function", rest @ [_, _, _, _]) => self.function(false, rest),
             ("state", rest @ [_, _, _, _]) => self.function(true, rest),
             ("define", [name, parameters, sort, doc, body]) => {
-                self.definition(name, parameters, (sort, doc), body)
+                self.definition(name, parameters, sort, doc, body)
             }
             ("axiom", [name, doc, term]) => self.axiom(name, doc, term),
             ("initially", [name, term]) => self.beginning(name, term),
@@ -123,7 +123,8 @@ impl Machine {
         &mut self,
         name: &Form,
         parameters: &Form,
-        (sort, doc): (&Form, &Form),
+        sort: &Form,
+        doc: &Form,
         body: &Form,
     ) -> Result<(), Unread> {
         let (name, doc) = (self.new_name(name)?, words(doc)?);

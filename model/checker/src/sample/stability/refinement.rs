@@ -87,7 +87,7 @@ impl<'a> Refinement<'a> {
             self.machine.take("tick", &[Number(step.at)])?;
         }
         if let Event::Input(Input::Receive { from, message, .. }) = &step.event {
-            self.follow_acceptor((*from, message), step, cluster)?;
+            self.follow_acceptor(*from, message, step, cluster)?;
         }
         if step.server == cluster.setting.leader() {
             self.follow_requests(step, cluster)?;
@@ -100,7 +100,8 @@ impl<'a> Refinement<'a> {
 
     fn follow_acceptor(
         &mut self,
-        (from, message): (ServerId, &Message<scope::Value>),
+        from: ServerId,
+        message: &Message<scope::Value>,
         step: &Step,
         cluster: &Cluster<'_>,
     ) -> Result<(), String> {

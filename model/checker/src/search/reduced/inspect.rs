@@ -168,7 +168,7 @@ impl Inspector {
                 reads_others.set(true);
                 guarded.iter().map(|index| paxos.messages[index]).collect()
             };
-            paxos.system.broken_by_step(before, (server, step.input, step.result), &peer, &in_flight)
+            paxos.system.broken_by_step(before, server, step.input, step.result, &peer, &in_flight)
         };
         if known.is_none() {
             let properties = judge(&before);

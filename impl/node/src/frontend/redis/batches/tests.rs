@@ -111,7 +111,7 @@ fn full_batches_fill_the_window_and_others_wait() {
 
 #[test]
 fn queries_without_an_answer_make_room_for_others() {
-    let query = Request::Query(Question::Read(vec![Step::new(vec![b'k'; BYTES_MAX], Action::Get)]));
+    let query = Request::Query(Query::Read(vec![Step::new(vec![b'k'; BYTES_MAX], Action::Get)]));
     let mut asked = 0..;
     let batches = batches(Vec::new(), move |_| asked.next() < Some(UNDER_WAY_MAX));
     assert_eq!(succeed(&batches, vec![query; UNDER_WAY_MAX + 1]).last(), Some(&true));

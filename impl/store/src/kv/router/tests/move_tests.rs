@@ -35,7 +35,7 @@ fn the_largest_value_and_the_largest_key_move_with_their_lifetimes_and_are_liste
     }
     assert!(found.len() == 3 && found[..2] == [(largest[0].clone(), true), (largest[1].clone(), false)]);
     let longest = &largest[1].0;
-    let page = crate::kv::feed::Query::Page { prefix: b"kkkk", after: Some(longest) };
+    let page = crate::kv::feed::FeedQuery::Page { prefix: b"kkkk", after: Some(longest) };
     assert!(now(router.reach().read(0, page.encode())).is_ok(), "an export cannot go on after it");
     assert_eq!(run(&router, Step::new(longest.clone(), Action::Delete)).1, Outcome::Done);
 }
@@ -70,7 +70,7 @@ impl Clocks {
     }
 
     fn lives_ms(&self) -> Option<i64> {
-        match now(self.0.ask(Question::Read(vec![Step::new("k", Action::Look)]))).unwrap() {
+        match now(self.0.ask(Query::Read(vec![Step::new("k", Action::Look)]))).unwrap() {
             Reply::Outcomes(outcomes) => match &outcomes[0] {
                 Outcome::Found(entry) => Some(entry.lives_ms.unwrap().try_into().unwrap()),
                 _ => None,

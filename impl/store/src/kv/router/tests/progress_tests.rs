@@ -91,7 +91,7 @@ fn a_waiter_aborts_a_move_that_stands_still_and_not_one_that_advances() {
     let waiter =
         meddled(&router, move |_, _| now(mover.propose(0, Change::Prepare(part(id)).encode())).map(drop));
     assert_eq!(
-        [waiter, router].map(|it| now(it.ask(Question::Get { key: "k".into() }))),
+        [waiter, router].map(|it| now(it.ask(Query::Get { key: "k".into() }))),
         [Err(fault("late")), Ok(Reply::NotFound)]
     );
 }

@@ -17,7 +17,7 @@ fn three() -> (Router<Stores>, [String; 3]) {
 
 fn read(router: &Router<Stores>, keys: &[String]) -> Result<Vec<Option<String>>, Error> {
     let steps = keys.iter().map(|key| Step::new(&**key, Action::Get)).collect();
-    let Reply::Outcomes(outcomes) = now(router.ask(Question::Read(steps)))? else { panic!("no outcomes") };
+    let Reply::Outcomes(outcomes) = now(router.ask(Query::Read(steps)))? else { panic!("no outcomes") };
     let value = |outcome| {
         if let Outcome::Found(entry) = outcome { String::from_utf8(entry.value).ok() } else { None }
     };

@@ -1,4 +1,4 @@
-//! A bug that strikes the executor which writes checkpoints. Its results and snapshots are then wrong until it is found.
+//! A bug that strikes the executor which writes shared snapshots. Its results and snapshots are then wrong until it is found.
 
 use std::cell::Cell;
 use std::rc::Rc;

@@ -6,7 +6,7 @@ use leasehold_engine::support::error::{Error, ErrorKind};
 use leasehold_engine::support::rng::Rng;
 use leasehold_store::client::{Client, feed};
 use leasehold_store::kv::router::{Groups, Router};
-use leasehold_store::kv::{Action, Outcome, Question, Reply, Step};
+use leasehold_store::kv::{Action, Outcome, Query, Reply, Step};
 
 use super::activity::Activity;
 use super::context::{Context, Stage};
@@ -44,7 +44,7 @@ pub(super) async fn read_somehow<G: Groups>(router: &Router<G>, context: &Contex
 pub(super) async fn read<G: Groups>(router: &Router<G>, context: &Context, keys: &[Key]) -> bool {
     let since = context.version();
     let steps = keys.iter().map(|key| Step::new(key.clone(), Action::Get)).collect();
-    let found = match router.ask(Question::Read(steps)).await {
+    let found = match router.ask(Query::Read(steps)).await {
         Err(_) => return context.ended(Activity::Read, false),
         Ok(Reply::Outcomes(outcomes)) if outcomes.len() == keys.len() => {
             let value = |outcome| if let Outcome::Found(entry) = outcome { Some(entry.value) } else { None };

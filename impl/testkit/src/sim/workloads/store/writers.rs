@@ -6,7 +6,7 @@ use leasehold_engine::support::rng::Rng;
 use leasehold_store::client::Client;
 use leasehold_store::kv::router::{Groups, Router};
 use leasehold_store::kv::{
-    Action, Change, Condition, Guard, Lifetime, Outcome, Question, Reply, Step, partition_of,
+    Action, Change, Condition, Guard, Lifetime, Outcome, Query, Reply, Step, partition_of,
 };
 use spec::Slot;
 use spec::shard::Move;
@@ -48,7 +48,7 @@ pub(super) async fn write<G: Groups>(router: &Router<G>, context: &Context, rng:
         3..5 => Change::Delete { key },
         5..7 => {
             let Ok(Reply::Outcomes(read)) =
-                router.ask(Question::Read(vec![Step::new(key.clone(), Action::Look)])).await
+                router.ask(Query::Read(vec![Step::new(key.clone(), Action::Look)])).await
             else {
                 return context.ended(Activity::Write, false);
             };

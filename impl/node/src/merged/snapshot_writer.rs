@@ -1,4 +1,4 @@
-//! The primary's checkpoints. One replaces everybody's updates once its last part is in the first group's log, so none is sent before
+//! The primary's shared snapshots. One replaces everybody's updates once its last part is in the first group's log, so none is sent before
 //! the other executors have confirmed the results that led to it.
 
 use std::io;
@@ -14,11 +14,11 @@ use super::background::{self, Spawn};
 use super::entry::{Entry, Position, Reply, UploadId, encode};
 use super::executor::{Executor, Snapshot};
 use super::request::{Groups, Request};
-use super::stream::{Checkpoint, PART_BYTES_MAX, Stream};
+use super::stream::{PART_BYTES_MAX, SharedSnapshot, Stream};
 
-/// A checkpoint waits for updates of so many times its size, which bounds its share of the network.
+/// A shared snapshot waits for updates of so many times its size, which bounds its share of the network.
 const UPDATES_PER_STATE: u64 = 2;
-/// Checkpoints come so many times as often as a group's snapshots, which hold all that no checkpoint covers.
+/// Shared snapshots come so many times as often as a group's snapshots, which hold all that no shared snapshot covers.
 const PER_SNAPSHOT: u64 = 4;
 
 enum Upload {
@@ -35,8 +35,8 @@ enum Upload {
     },
 }
 
-/// Writes checkpoints, a part at a time.
-pub(super) struct Checkpoints {
+/// Writes shared snapshots, a part at a time.
+pub(super) struct SnapshotWriter {
     policy: SnapshotPolicy,
     /// Where the last was begun here. After a failure, the next waits as long as after a success.
     tried: Position,
@@ -45,7 +45,7 @@ pub(super) struct Checkpoints {
     pub(super) is_wanted: bool,
 }
 
-impl Checkpoints {
+impl SnapshotWriter {
     pub(super) fn new(policy: SnapshotPolicy) -> Self {
         Self { policy, tried: Position::default(), upload: None, is_wanted: false }
     }
@@ -59,7 +59,7 @@ impl Checkpoints {
         }
     }
 
-    /// Executors that are gone for good must not fill the others' disks. So a checkpoint is overdue once a group's whole snapshot
+    /// Executors that are gone for good must not fill the others' disks. So a shared snapshot is overdue once a group's whole snapshot
     /// interval has piled up behind it, or an executor needs it.
     pub(super) fn need(&self, executor: &Executor) -> Need {
         let Some(Upload::Serialising(id, _) | Upload::Confirming(id, _)) = &self.upload else {
@@ -75,9 +75,9 @@ impl Checkpoints {
 
     pub(super) fn begin_if_due(&mut self, claim: (ServerId, u64), executor: &mut Executor, first: &Stream) {
         let position = executor.position();
-        let latest = first.checkpoint.as_ref();
+        let latest = first.shared_snapshot.as_ref();
         let last = latest
-            .map(Checkpoint::position)
+            .map(SharedSnapshot::position)
             .filter(|it| it.bytes() > self.tried.bytes())
             .unwrap_or(&self.tried);
         let (updates, bytes) =
@@ -92,7 +92,7 @@ impl Checkpoints {
         self.upload = Some(Upload::Taking(claim, executor.take_snapshot()));
     }
 
-    /// Begins to send a checkpoint that is confirmed. If this executor has restored a later one meanwhile, the group refuses it.
+    /// Begins to send a shared snapshot that is confirmed. If this executor has restored a later one meanwhile, the group refuses it.
     pub(super) fn release(&mut self, server: &mut dyn Groups, executor: &Executor) {
         if let Some(Upload::Confirming(id, snapshot)) = &mut self.upload
             && executor.confirms(Slot(id.position.applied))
@@ -101,7 +101,7 @@ impl Checkpoints {
         }
     }
 
-    /// Frees a checkpoint that waits, because another executor is the primary.
+    /// Frees a shared snapshot that waits, because another executor is the primary.
     pub(super) fn abandon(&mut self, spawn: Spawn<'_>) {
         if let Some(upload) = self.upload.take_if(|it| matches!(it, Upload::Confirming(..))) {
             self.tried = Position::default();
@@ -115,7 +115,8 @@ impl Checkpoints {
             waiting @ (None | Some(Upload::Confirming(..))) => waiting,
             Some(Upload::Taking((primary, claim), mut taken)) => match taken.try_recv() {
                 Ok((position, audit, frozen)) => {
-                    let mut bytes = if server.is_switched() { Checkpoint::head(&audit) } else { Vec::new() };
+                    let mut bytes =
+                        if server.is_switched() { SharedSnapshot::head(&audit) } else { Vec::new() };
                     let snapshot = background::run(spawn, || frozen(&mut bytes).map(|()| bytes));
                     Some(Upload::Serialising(UploadId { server: primary, claim, position }, snapshot))
                 }
