@@ -13,10 +13,10 @@ struct Package {
     layers: &'static [&'static [&'static str]],
 }
 
-const PACKAGES: &[Package] = &[SETS, CHECKER, DISTRIBUTED, MODEL, ENGINE, TRANSPORT, BENCHES];
+const PACKAGES: &[Package] = &[SETS, CHECKER, DISTRIBUTED, MODEL, ENGINE, TRANSPORT, STORE, NODE, BENCHES];
 
-/// The cluster's crates. Cargo keeps the layers between them.
-const CLUSTER: &[&str] = &["src", "cli/src", "store/src", "node/src", "testbed/src", "testkit/src"];
+/// The cluster's other crates. Cargo keeps the layers between them.
+const CLUSTER: &[&str] = &["src", "cli/src", "testbed/src", "testkit/src"];
 
 const TRANSPORT: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/transport/src"),
@@ -44,6 +44,31 @@ const ENGINE: Package = Package {
         &["trace"],
         &["host"],
         &["server"],
+        &["lib"],
+    ],
+};
+
+const STORE: Package = Package {
+    source: concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/store/src"),
+    roots: &["crate"],
+    layers: &[&["byte_string", "pending"], &["kv"], &["client"], &["admin"], &["lib"]],
+};
+
+const NODE: Package = Package {
+    source: concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/node/src"),
+    roots: &["crate"],
+    layers: &[
+        &["platform"],
+        &["descriptors", "memory", "exit"],
+        &["config"],
+        &["kind"],
+        &["data"],
+        &["handle"],
+        &["merged"],
+        &["refound"],
+        &["backup"],
+        &["frontend"],
+        &["node"],
         &["lib"],
     ],
 };

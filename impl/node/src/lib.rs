@@ -3,6 +3,19 @@
 //!
 //! It is the package `leasehold` without the command line and the test kit, and offers what an embedder needs under the same names.
 //! Start at [`StateMachine`] and [`Node`]. The front page of `leasehold` has an overview and a first program.
+//!
+//! Each module uses only those above it:
+//!
+//! | modules | hold |
+//! | --- | --- |
+//! | [`platform`], `descriptors`, `memory`, [`exit`] | what the operating system offers a process, and the exit codes |
+//! | [`config`] | the settings and their file |
+//! | `kind`, [`data`] | a data directory, and the kind of state machine that it belongs to |
+//! | `handle` | a program's calls to its server |
+//! | [`merged`] | one state machine behind several leaders |
+//! | [`refound`], [`backup`] | a new cluster from the disks that are left, or from a backup |
+//! | [`frontend`] | HTTP and Redis' protocol |
+//! | [`node`] | the server's thread, which starts all of these |
 
 #![warn(missing_docs)]
 
