@@ -52,6 +52,11 @@ impl Fetch {
         }
     }
 
+    /// The server that is asked, and the least slot that its snapshot must have.
+    pub(crate) fn source(&self) -> Option<(ServerId, Slot)> {
+        self.0.as_ref().map(|fetching| (fetching.from, fetching.least))
+    }
+
     /// Takes the round trip to the source.
     pub(crate) fn note_path(&mut self, round_trip_to: impl Fn(ServerId) -> Span) {
         self.0.iter_mut().for_each(|it| it.round_trip = round_trip_to(it.from));

@@ -109,12 +109,15 @@ pub(crate) fn request_pieces<D: Storage, N: Network, S: StateMachine>(
 ) {
     for group in groups.hosted_mut() {
         let wanted = group.wanted_snapshot();
+        // A source whose copy is in doubt cannot replace a damaged snapshot, and the verdict may need this server.
+        let doubted =
+            group.fetching.source().filter(|&(source, _)| group.doubted_peers(now).contains(source));
         let Group { id, replica, fetching, receiving, snapshots, .. } = group;
-        let mut has = replica.history().committed();
-        if let Some(least) = wanted {
-            has = Slot::NONE;
+        let has = if wanted.is_some() { Slot::NONE } else { replica.history().committed() };
+        if let Some(least) = wanted.or(doubted.map(|(_, least)| least)) {
             // A source that stays silent gives way to the one that is drawn then.
             let others = replica.epoch().membership.members().filter(|&it| it != replica.config().me);
+            let others = others.filter(|&other| doubted.is_none_or(|(source, _)| other != source));
             if let Some(from) = others.max_by_key(|_| io.rng().next_u64()) {
                 fetching.want(from, least, now, snapshots.may_fetch(now));
             }
