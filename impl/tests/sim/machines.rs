@@ -134,6 +134,14 @@ fn a_database_that_is_ahead_of_the_only_snapshot_does_not_hold_up_an_election() 
     pass(1, 125_718_143..125_718_144);
 }
 
+/// With this seed, a server loses its disk twice while nothing is chosen. A second server would lose its disk while the change that names
+/// the first server's lost disk can still be chosen.
+#[needs::long]
+#[test]
+fn a_recovery_that_a_pending_change_would_undo_does_not_count_as_complete() {
+    pass(1, 540_711_367..540_711_368);
+}
+
 /// With this seed, the only other executor would lose its data directory while the first still waits for a shared snapshot.
 #[needs::long]
 #[test]
@@ -183,16 +191,27 @@ pub(super) fn subject(seed: u64) -> Rc<Subject> {
     Rc::new(subject)
 }
 
-#[needs::long]
-#[test]
-fn a_dispute_outlasts_crashes_until_the_third_copy_decides() {
-    seeds::run(seeds::chosen(3), |seed| {
+fn dispute(seeds: std::ops::Range<u64>) {
+    seeds::run(seeds, |seed| {
         let subject = subject(seed);
         disputes::run(
             Traffic::world(&disputes::plan(seed), Faults::default(), &subject, None),
             &subject.mistake,
         )
     });
+}
+
+#[needs::long]
+#[test]
+fn a_dispute_outlasts_crashes_until_the_third_copy_decides() {
+    dispute(seeds::chosen(3));
+}
+
+/// With this seed, the leader's only snapshot is damaged, and the dispute keeps the leader from taking another.
+#[needs::long]
+#[test]
+fn the_third_copy_fetches_the_snapshot_of_a_follower_if_the_leader_has_none() {
+    dispute(741_963_186..741_963_187);
 }
 
 #[needs::long]

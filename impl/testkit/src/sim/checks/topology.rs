@@ -11,7 +11,7 @@ use spec::{Epoch, Membership, ServerId, ServerSet, Slot};
 
 use super::reference::Mover;
 use crate::sim::circumstances::survives_lost_disk;
-use crate::sim::hardware::machine::{Machine, SimServer, there};
+use crate::sim::hardware::machine::{Machine, SimServer, recovers_again, there};
 
 /// With fewer voters, a lost disk may have held the only copy of some data.
 pub(crate) const VOTERS_MIN: u8 = 3;
@@ -125,7 +125,7 @@ impl Topology {
             let is_current =
                 replica.is_some_and(|it| it.epoch().name == epoch && it.history().committed() > epoch);
             is_current
-                && replica.is_some_and(|it| survives_lost_disk(&it.epoch().membership))
+                && replica.is_some_and(|it| survives_lost_disk(&it.epoch().membership) && !recovers_again(it))
                 // A learner has promised nothing, and so records no recovery.
                 && (!self.groups[&group].1.voters.contains(server) || machine.hardware.borrow().is_whole_in(group))
         };

@@ -11,7 +11,7 @@ use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::trace::Memory;
 use leasehold_engine::wire::generation::Generation;
 use leasehold_node::node::GROUP;
-use spec::{LocalTime, Record, ServerId, Slot};
+use spec::{Command, LocalTime, Record, ServerId, Slot};
 
 use super::clock::SimClock;
 use super::computer::Hardware;
@@ -76,6 +76,17 @@ pub(crate) fn replicas(process: &SimServer) -> impl Iterator<Item = (u16, &Repli
     (0..).take(process.groups()).filter_map(|group| Some((group, process.replica(group)?)))
 }
 
+/// Whether a replica recovers, or will if a change of members that it has voted for is chosen. A recovery holds for one epoch.
+pub(crate) fn recovers_again(replica: &Replica) -> bool {
+    let (me, disk) = (replica.config().me, replica.durable().incarnation);
+    let names_lost_disk = |command: &Command<Payload>| {
+        matches!(command, Command::Change(change)
+            if change.replaces == replica.epoch().name && change.membership.incarnation(me).is_some_and(|named| named < disk))
+    };
+    let mut unapplied = replica.history().above(replica.applied());
+    replica.recovering().is_some() || unapplied.any(|(_, entry)| names_lost_disk(&entry.command))
+}
+
 impl Machine {
     /// Its replicas, by group; none while it is down.
     pub fn replicas(&self) -> impl Iterator<Item = (u16, &Replica)> {
@@ -112,7 +123,9 @@ impl Machine {
 
     /// Whether it is up and has all the state that its disk should hold.
     pub fn is_whole(&self) -> bool {
-        self.process.as_ref().is_some_and(Server::has_state) && !self.hardware.borrow().recovers()
+        self.process.as_ref().is_some_and(Server::has_state)
+            && !self.hardware.borrow().recovers()
+            && !self.replicas().any(|(_, replica)| recovers_again(replica))
     }
 
     /// Its last applied number in a group; none if it is down, or has no replica of that group.
