@@ -214,6 +214,13 @@ fn the_third_copy_fetches_the_snapshot_of_a_follower_if_the_leader_has_none() {
     dispute(741_963_186..741_963_187);
 }
 
+/// With this seed, a second log would be damaged while the first lacks values that only a damaged snapshot covers.
+#[needs::long]
+#[test]
+fn a_damaged_snapshot_does_not_count_as_the_repair_of_a_log() {
+    dispute(613_778_365..613_778_366);
+}
+
 #[needs::long]
 #[test]
 fn an_upgrade_fails_if_it_keeps_its_version_or_changes_what_an_update_does() {

@@ -434,9 +434,10 @@ impl Hardware {
         (0..self.groups).any(|group| self.lacks_records_of(group))
     }
 
-    /// A snapshot's record may be logged before its file is written, and then stands for no value.
+    /// A snapshot's record stands for no value if its file is damaged, or has yet to be written.
     fn lacks_records_of(&self, group: u16) -> bool {
-        let newest = self.snapshots.slots(group).first().copied().unwrap_or(Slot::NONE);
+        let is_intact = |&slot: &Slot| self.snapshots.read(group, slot).is_ok();
+        let newest = self.snapshots.slots(group).into_iter().find(is_intact).unwrap_or(Slot::NONE);
         let has_no_file =
             |record: &Record<Payload>| matches!(record, Record::Snapshot(it) if it.slot > newest);
         let durable: Durable<Payload> = self.of_group(group).filter(|it| !has_no_file(it)).cloned().collect();
