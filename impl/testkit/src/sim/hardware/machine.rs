@@ -123,9 +123,7 @@ impl Machine {
 
     /// Whether it is up and has all the state that its disk should hold.
     pub fn is_whole(&self) -> bool {
-        self.process.as_ref().is_some_and(Server::has_state)
-            && !self.hardware.borrow().recovers()
-            && !self.replicas().any(|(_, replica)| recovers_again(replica))
+        self.process.as_ref().is_some_and(Server::has_state) && !self.hardware.borrow().recovers()
     }
 
     /// Its last applied number in a group; none if it is down, or has no replica of that group.

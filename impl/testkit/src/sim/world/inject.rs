@@ -13,7 +13,7 @@ use super::{DOWN_MAX, Strike, World};
 use crate::sim::checks::probe::Probe;
 use crate::sim::circumstances::{EARLY_FAULT_EVERY, FIRST_SECOND};
 use crate::sim::fault::Fault;
-use crate::sim::hardware::machine::Order;
+use crate::sim::hardware::machine::{Machine, Order, recovers_again};
 
 /// The length of the rush before the leader dies.
 const RUSH: Span = millis(200);
@@ -157,7 +157,10 @@ impl World {
         if let Some(may_lose) = self.workload.may_lose_a_disk(&self.servers) {
             return may_lose;
         }
-        let are_whole = self.there().all(|other| other == index || self.servers[other].is_whole());
+        let stays_whole = |server: &Machine| {
+            server.is_whole() && !server.replicas().any(|(_, replica)| recovers_again(replica))
+        };
+        let are_whole = self.there().all(|other| other == index || stays_whole(&self.servers[other]));
         self.servers.len() > 1 && are_whole && self.are_others_whole(index)
     }
 
