@@ -526,12 +526,15 @@ fn scaled(time: i64, numerator: i64, denominator: i64) -> i64 {
 }
 
 #[test]
-fn a_damaged_log_is_not_made_whole_by_the_record_of_a_snapshot_without_a_file() {
+fn a_damaged_log_is_not_made_whole_by_the_record_of_a_snapshot_without_an_intact_file() {
     let mut disk = Hardware::new(Rng::seeded(1), 1, [Fault::Rot].into_iter().collect(), Rates::of_seed(1));
     let snapshot = Snapshot { slot: Slot(5), ..Snapshot::default() };
+    let content = Content { protocol: snapshot.clone(), ..Content::default() };
     disk.durable
         .extend([(0, Record::Lacks { up_to: Slot(4), snapshot: false }), (0, Record::Snapshot(snapshot))]);
     assert!(disk.lacks_records());
     disk.snapshots.kept.insert((0, Slot(5)), Vec::new());
+    assert!(disk.lacks_records(), "the file cannot be read");
+    disk.snapshots.kept.insert((0, Slot(5)), content.encode());
     assert!(!disk.lacks_records());
 }
